@@ -11,6 +11,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.pictures import Pictures
 from parkingd.control.steps import run_in_steps
 from parkingd.core.plates.normalization import normalise_plate, without_region
@@ -19,7 +20,6 @@ from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import Document, midnight_ms
 from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.api.settings import DAY_MS
-from parkingd.protocol.operator.queries.office import OfficeQueries
 from parkingd.protocol.values import past as values
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.journal import ReplySink

@@ -15,9 +15,9 @@ from parkingd.daemon.ending import Shutdown
 from parkingd.daemon.execution import MANAGER_HANDLE, EffectExecutor
 from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
+from parkingd.node.node import Node
 from parkingd.protocol.api.commands import ReadStatus
 from parkingd.protocol.api.facts import Fact
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.messages import Delta, Message, Sender
 from parkingd.storage.current_store import BATCH_DELAY_S, CurrentStore

@@ -21,6 +21,7 @@ from parkingd.daemon.assembly import advertised_at
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.node.node import Node
 from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
 from parkingd.protocol.api.facts import (
     ApiPort,
@@ -31,7 +32,6 @@ from parkingd.protocol.api.facts import (
     OwnAddressChanged,
 )
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Address
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.storage.disk.files import SPARE_BYTES

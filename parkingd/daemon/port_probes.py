@@ -8,8 +8,8 @@ from collections.abc import Callable
 from functools import cache
 from typing import Final
 
+from parkingd.node.node import Node
 from parkingd.protocol.api.facts import ApiPort, Fact, PortsProbed
-from parkingd.protocol.node.node import Node
 from parkingd.web.api.camera_readiness import PROBE_QUERY, READY_PATH
 
 INTERVAL_S: Final = 5.0

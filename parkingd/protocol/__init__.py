@@ -1,1 +1,1 @@
-"""Pure state machines: what a node does with messages, requests, facts and time."""
+"""Pure state machines of the replicated store: replication, membership, clocks and consensus."""

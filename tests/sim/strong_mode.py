@@ -25,6 +25,7 @@ from functools import partial
 from itertools import count
 from typing import Final
 
+from parkingd.carpark.routing.exit_queue import CLOCK_WAIT_MS
 from parkingd.core.events.kinds import FLAG_REDATED, Body, Enter, Exit, Listing, Removal, Setting
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.state.lot_state import LotState
@@ -46,7 +47,6 @@ from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehi
 from parkingd.protocol.api.outcomes import Exit as ExitTold
 from parkingd.protocol.api.settings import STRONG, NodeSettings
 from parkingd.protocol.replica.replica import head_after
-from parkingd.protocol.routing.exit_queue import CLOCK_WAIT_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.support.scripted import Box, Stage
 

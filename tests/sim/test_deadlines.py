@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.node.schedule import Schedule
+from parkingd.node.schedule import Schedule
 from tests.sim.options import Tier
 from tests.sim.run import PASSED, run
 from tests.sim.tiers import draw

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.admission import strong
+from parkingd.carpark.admission import strong
 from tests.sim.strong_mode import play, start_ms
 
 

@@ -11,6 +11,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random
 
+from parkingd.carpark.operator.lot_settings import LotSettings
+from parkingd.carpark.readings.late_readings import LateReadings
+from parkingd.carpark.readings.recording import Recording
+from parkingd.carpark.readings.rereads import Rereads
+from parkingd.carpark.readings.waiting_cars import WaitingCars
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.causal import CausalContext
@@ -23,11 +28,6 @@ from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge
 from parkingd.protocol.context.node_context import NodeContext, to_wire
-from parkingd.protocol.operator.lot_settings import LotSettings
-from parkingd.protocol.readings.late_readings import LateReadings
-from parkingd.protocol.readings.recording import Recording
-from parkingd.protocol.readings.rereads import Rereads
-from parkingd.protocol.readings.waiting_cars import WaitingCars
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.values.limits import RUN_BYTES_MAX
 from parkingd.protocol.wire.messages import Hello, Sender

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from itertools import combinations
 from typing import TypeAlias
 
+from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
-from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
 
 YEARS_MS = 10 * 365 * DAY_MS

@@ -20,6 +20,7 @@ from typing import ClassVar, TypeVar
 
 from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.ids import Dot, Now, ReplicaId
+from parkingd.node.node import Node
 from parkingd.protocol.api.commands import Command, RecordExit, Track
 from parkingd.protocol.api.effects import (
     Consult,
@@ -44,7 +45,6 @@ from parkingd.protocol.api.facts import (
 )
 from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
 from parkingd.protocol.api.settings import NodeSettings
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender

@@ -24,13 +24,13 @@ from parkingd.core.events.kinds import Event, Join, Setting
 from parkingd.core.lot.levels import LEVEL, level_key
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
+from parkingd.node.node import Node
 from parkingd.peers.transport.curve import key_pair
 from parkingd.peers.transport.dealers import IDLE_LINKS_MAX
 from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.api.effects import Publish, Send, StoredState
 from parkingd.protocol.api.facts import DiscoveryReady, Persisted
 from parkingd.protocol.api.settings import NodeSettings
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.messages import (
     Address,

@@ -8,12 +8,12 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, Final
 
+from parkingd.carpark.device_status.export import toml_value
 from parkingd.core.lot.endpoint_tables import PEM_START, TLS_KEYS
 from parkingd.core.lot.relay_tables import HTTPS_PORT
 from parkingd.errors import UsageError
 from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.api.device_refusals import offered_certificate
-from parkingd.protocol.devices.export import toml_value
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
 
 _PEM: Final = re.compile(rf"{PEM_START}[^-]+-----END CERTIFICATE-----")

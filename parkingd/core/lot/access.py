@@ -79,7 +79,7 @@ class Access:
 
     def __init__(self, registers: Mapping[str, Event], *, is_confirmed: bool = True) -> None:
         self.is_confirmed = is_confirmed
-        """False while this node may lack removals: see `protocol.access.confirmation`."""
+        """False while this node may lack removals: see `carpark.access.confirmation`."""
         settings = {key: it.body for key, it in registers.items() if isinstance(it.body, Setting)}
         self.ids = frozenset(key[1:] for key in settings)
         """Every id that was ever used."""

@@ -2,7 +2,7 @@
 
 Each node drops old exit marks (tombstones) at its own pace, but all nodes must compute the same
 count. So the count reads only the marks after the horizon, and no node drops such a mark. One node
-advances the horizon (`protocol.reconcile.count_horizon`). Two registers keep what the older marks
+advances the horizon (`carpark.reconcile.count_horizon`). Two registers keep what the older marks
 still mean for the count.
 """
 

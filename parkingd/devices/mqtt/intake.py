@@ -2,7 +2,7 @@
 
 Every node gets every message and submits it. The id of the car's passage and the request id come
 from the message, so the copies count once. For a message without an id, the nodes take turns: see
-`protocol.lanes.broadcasts`.
+`carpark.lanes.broadcasts`.
 
 A retained message never records a car. Any other message that has waited is a late request
 (`protocol.context.late_requests`): it admits no car, and is recorded as of its arrival. So cars are
@@ -17,6 +17,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Final
 
+from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.control.pictures import Picture, Pictures
@@ -33,7 +34,6 @@ from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Re
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, Fact
-from parkingd.protocol.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.system.clock import boot_ms, wall_ms
 
 SENDER: Final = "mqtt"

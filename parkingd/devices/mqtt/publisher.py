@@ -19,6 +19,7 @@ import json
 import time
 from typing import Final
 
+from parkingd.carpark.device_status.signs import free_on_signs
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
 from parkingd.core.lot.devices import Broker
@@ -28,7 +29,6 @@ from parkingd.devices.mqtt.events import PendingEvents, without_plates
 from parkingd.devices.mqtt.link import Link, Received
 from parkingd.devices.mqtt.topics import OFFLINE, ONLINE, Topics
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.devices.signs import free_on_signs
 from parkingd.system.clock import wall_ms
 
 PAGE_LINES: Final = 500

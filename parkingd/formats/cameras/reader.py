@@ -8,7 +8,7 @@ numbered.
 A camera that posts to two nodes must have the same name on both. If a camera of the replicated
 settings or with a topic sends no ids, the request id is derived from the plate's text and the time
 of arrival. So the copies of one message at several nodes are usually one request. For MQTT,
-`protocol.lanes.broadcasts` covers the other cases.
+`carpark.lanes.broadcasts` covers the other cases.
 
 The reader remembers the camera's clock (see `clock`) and its latest cars. It loses both at a
 restart, but no entry or exit is lost by that.

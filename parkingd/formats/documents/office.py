@@ -7,6 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Final, NamedTuple
 
+from parkingd.carpark.device_status.endpoints import barrier_name
+from parkingd.carpark.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.plates.normalization import partial_key
 from parkingd.core.plates.similarity import plate_distance
@@ -18,8 +20,6 @@ from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import Outcome
-from parkingd.protocol.devices.endpoints import barrier_name
-from parkingd.protocol.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Latest
 

@@ -13,10 +13,10 @@ from itertools import accumulate, islice
 from operator import ge, itemgetter
 from typing import Any, Final, NamedTuple, TypeVar
 
+from parkingd.carpark.readings.car_events.row_ids import key_request
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.errors import UsageError
-from parkingd.protocol.readings.car_events.row_ids import key_request
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 SentRow = tuple[object, ...]

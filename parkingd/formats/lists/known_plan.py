@@ -15,6 +15,15 @@ from functools import cache, partial
 from itertools import chain
 from typing import NamedTuple
 
+from parkingd.carpark.operator.list_warnings import (
+    EXPIRED,
+    PlateWrite,
+    kept_periods,
+    naming,
+    new_dates,
+    other_entries,
+)
+from parkingd.carpark.operator.list_writes import DETAILED_MAX, LIST_FULL
 from parkingd.core.cars.tickets import Ticket, clipped, effective, losses, written
 from parkingd.core.events.terms import holder_key
 from parkingd.core.lot.groups import is_same_group
@@ -27,15 +36,6 @@ from parkingd.formats.lists.known_conflicts import resolve
 from parkingd.formats.lists.known_list import NO_CAR, PLATE_MISSING, KnownList, PlateRow
 from parkingd.formats.lists.missing_cars import missing_cars
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
-from parkingd.protocol.operator.list_warnings import (
-    EXPIRED,
-    PlateWrite,
-    kept_periods,
-    naming,
-    new_dates,
-    other_entries,
-)
-from parkingd.protocol.operator.list_writes import DETAILED_MAX, LIST_FULL
 from parkingd.protocol.values.limits import LISTED_MAX
 from parkingd.system.time_zones import stored_zone, used_zone
 

@@ -4,7 +4,7 @@ The order is (1) persist, (2) publish and send, (3) reply, (4) notify, (5) consu
 depends on it: steps (2) and (3) never expose a local event before `Persisted` has covered it. A
 driver that executes the effects in this order may therefore crash between any two steps without
 violating a guarantee. The orders for barriers depend on no other effect, and may go first.
-`parkingd.protocol.node.node` lists the other duties of a driver."""
+`parkingd.node.node` lists the other duties of a driver."""
 
 from __future__ import annotations
 

@@ -580,7 +580,7 @@ class DeviceState(NamedTuple):
     """The wire form of the content of a `DeviceReport`.
 
     The meaning of the fields depends on ``kind``. So code converts this record to the type of its
-    kind before it reads anything: see `protocol.devices.states`.
+    kind before it reads anything: see `carpark.device_status.states`.
     """
 
     kind: str

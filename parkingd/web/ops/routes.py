@@ -14,6 +14,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from typing import Final, Protocol, TypeVar
 
+from parkingd.carpark.device_status.signs import free_on_signs
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.documents import to_document
@@ -35,7 +36,6 @@ from parkingd.protocol.api.outcomes import (
     Outcome,
     Status,
 )
-from parkingd.protocol.devices.signs import free_on_signs
 from parkingd.web.http.messages import JSON, Request, Response
 from parkingd.web.ops.day import Day
 from parkingd.web.ops.health import (

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from parkingd.core.time.ids import Now
+from parkingd.node.node import Node
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.node.node import Node
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.ops.tally import Tally
 

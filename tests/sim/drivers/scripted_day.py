@@ -18,8 +18,8 @@ from parkingd.protocol.api.facts import BarrierAnswered, Content
 from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box
 from tests.support.watching import serves
-from tests.unit.protocol.devices.settings import apply
-from tests.unit.protocol.health.car_park import GATE, A, CarPark
+from tests.unit.carpark.device_status.settings import apply
+from tests.unit.carpark.health.car_park import GATE, A, CarPark
 from tools.bench.drivers.judge import Message, Switching, Verdict, judge
 from tools.bench.drivers.plan import ENTRANCE, EXIT, SLOW_RESPONSE_S, Day, Driver, Trouble
 

@@ -16,6 +16,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, assert_never
 
 from parkingd.control.calls import CLIENT_WATCH_S
+from parkingd.node.node import Node
 from parkingd.protocol.api.commands import Command, Track
 from parkingd.protocol.api.effects import (
     Disconnect,
@@ -39,7 +40,6 @@ from parkingd.protocol.api.facts import (
 )
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.outbox import NOTHING
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
 from parkingd.storage.disk.pace import HANG_S
 from tests.sim.engine.clock import MachineClock

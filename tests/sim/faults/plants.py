@@ -11,6 +11,16 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from typing import Any, TypeAlias
 
+from parkingd.carpark.admission import forwarding, quotas
+from parkingd.carpark.admission.entering import Entering
+from parkingd.carpark.admission.local import LocalAdmission
+from parkingd.carpark.device_status import exchange
+from parkingd.carpark.lanes import approaches, pulses
+from parkingd.carpark.lanes.lanes import Lanes
+from parkingd.carpark.lanes.requests import LaneRequests
+from parkingd.carpark.readings import imports, recording
+from parkingd.carpark.reconcile.restamping import Restamping
+from parkingd.carpark.routing import delegation
 from parkingd.core.cars import rights
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import Event
@@ -21,9 +31,7 @@ from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
-from parkingd.protocol.admission import forwarding, quotas
-from parkingd.protocol.admission.entering import Entering
-from parkingd.protocol.admission.local import LocalAdmission
+from parkingd.node.readiness import Readiness
 from parkingd.protocol.cluster.gates.serving import Gates
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
@@ -32,25 +40,17 @@ from parkingd.protocol.cluster.membership.failure_detector import FailureDetecto
 from parkingd.protocol.context.journal import Journal
 from parkingd.protocol.context.late_requests import LateRequests
 from parkingd.protocol.context.outbox import Replies
-from parkingd.protocol.devices import exchange
 from parkingd.protocol.history.past import merging, verdicts
 from parkingd.protocol.history.past_exchange import copying
 from parkingd.protocol.history.past_exchange.access import Access
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.name_conflicts import NameConflicts
 from parkingd.protocol.identity.own_id import OwnId
-from parkingd.protocol.lanes import approaches, pulses
-from parkingd.protocol.lanes.lanes import Lanes
-from parkingd.protocol.lanes.requests import LaneRequests
-from parkingd.protocol.node.readiness import Readiness
-from parkingd.protocol.readings import imports, recording
-from parkingd.protocol.reconcile.restamping import Restamping
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication import exit_marks, replication
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
-from parkingd.protocol.routing import delegation
 from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage.history import shared_lines
 from tests.sim.engine.disk import FakeDisk

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 from tests.sim.models.entrances import Entrances
-from tests.unit.protocol.lanes.site import IN, OUT, Site
+from tests.unit.carpark.lanes.site import IN, OUT, Site
 
 REASONS = {
     "KAPI314": "ok",

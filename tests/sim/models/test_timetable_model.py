@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.carpark.lanes.pulses import HOLD_MS
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.effects import Pulse
-from parkingd.protocol.lanes.pulses import HOLD_MS
 from tests.sim.models.gate_reference import REASONS, SITES, STEPS, Entrance
 from tests.sim.models.timetable_reference import STEP_MS, Hours, Rules, wall_ms
 from tests.support.nights import switch_on
-from tests.unit.protocol.lanes.site import IN, message
+from tests.unit.carpark.lanes.site import IN, message
 
 EVES = (
     ("2027-03-27T20:01", "Europe/Berlin"),

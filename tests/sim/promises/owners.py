@@ -33,7 +33,7 @@ from tests.sim.promises.views import SharedView, Views
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.engine.cluster import Cluster
     from tests.sim.engine.machine import Machine
 

@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.readings.car_events.entries import NewCars
 from parkingd.protocol.api.commands import ForgetPlate, RecordExit, Track
 from parkingd.protocol.context.journal import count_change
-from parkingd.protocol.readings.car_events.entries import NewCars
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
     BATCH_DELAY_MS,

@@ -61,7 +61,7 @@ from tests.sim.safety.merges import MergeChecker
 from tests.support.rows import LOG_DOT, ROW_DOT
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.engine.cluster import Cluster
     from tests.sim.engine.machine import Machine
 

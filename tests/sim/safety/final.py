@@ -11,12 +11,12 @@ from collections import defaultdict
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.readings.rereads import restamp_cause
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_REDATED, FLAG_REREAD, Correction, Enter, Removal
 from parkingd.core.events.records import ORIGIN, SEQ, stay_cause
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.outcomes import GateList
-from parkingd.protocol.readings.rereads import restamp_cause
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.engine.trace import dot_text, short
 from tests.sim.options import GAP_MS
@@ -29,7 +29,7 @@ ENTRY_TIME_TOLERANCE_MS: Final = 60_000
 """The tolerance for the time of an entry, which the client's retries may delay."""
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.engine.cluster import Cluster
     from tests.sim.workloads.workload import Car, GateEvent, Workload
 

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from parkingd.node.node import Node
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.context.journal import GROWTH, count_change
-from parkingd.protocol.node.node import Node
 from parkingd.protocol.values.lines import Occurrence
 from tests.sim.engine.machine import Machine
 from tests.sim.safety.history import Violation

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.engine.cluster import Cluster
 
 EVENTS_RATIO: Final = 10

@@ -13,7 +13,7 @@ from parkingd.protocol.api import access_commands as commands
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import Workload
 
 NAMES: Final = ("anna", "ben", "cleo")

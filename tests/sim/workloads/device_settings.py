@@ -16,7 +16,7 @@ from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import Workload
 
 NAMES: Final = ("cameras.north", "cameras.south", "cameras.east")

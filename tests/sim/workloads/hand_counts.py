@@ -10,7 +10,7 @@ from parkingd.protocol.api.commands import SetInside
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import Workload
 
 

@@ -20,7 +20,7 @@ from tests.sim.safety.history import Violation
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import ClientCall, Workload
 
 GROUPS = ("", "season", "staff")

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.readings.car_events.row_ids import row_request
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.readings.car_events.row_ids import row_request
 from tests.sim.engine.clock import EPOCH_MS
 
 if TYPE_CHECKING:

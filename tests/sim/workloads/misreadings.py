@@ -17,7 +17,7 @@ from tests.sim.promises.admissions import Acknowledged
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import Car, ClientCall, GateEvent, Workload
 
 RETRY_MS: Final = 500

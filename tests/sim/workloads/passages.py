@@ -15,10 +15,10 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.readings.car_events.legs import is_withdrawn, next_leg_id
 from parkingd.core.events.records import CAUSE, PLATE
 from parkingd.protocol.api.commands import AskToEnter, BackOut, Command, RecordExit, Track
 from parkingd.protocol.api.outcomes import Decision, Failure
-from parkingd.protocol.readings.car_events.legs import is_withdrawn, next_leg_id
 from parkingd.protocol.wire.messages import Passage
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import Tier
@@ -27,7 +27,7 @@ from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
     from parkingd.core.time.ids import Dot
-    from parkingd.protocol.node.node import Node
+    from parkingd.node.node import Node
     from tests.sim.workloads.workload import ClientCall, Workload
 
 MESSAGES_MAX: Final = 5

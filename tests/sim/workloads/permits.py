@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from parkingd.carpark.readings.waiting_cars import UNREADABLE_MS
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.similarity import folded
@@ -25,7 +26,6 @@ from parkingd.protocol.api.commands import (
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.readings.waiting_cars import UNREADABLE_MS
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import Tier
 from tests.sim.safety.checkers import is_joining

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
+from parkingd.carpark.readings.imports import WARNING_TOO_OLD
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.commands import (
@@ -35,7 +36,6 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.effects import Reply
 from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.readings.imports import WARNING_TOO_OLD
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import GAP_MS
 from tests.sim.promises.admissions import Acknowledged

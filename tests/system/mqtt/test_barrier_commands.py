@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.lanes.pulses import FAILED_MS, LIVE_MS
+from parkingd.carpark.lanes.pulses import FAILED_MS, LIVE_MS
 from tests.support.certificates import make_certificate
 from tests.support.harness import Cluster, Daemon, frozen
 from tests.support.polling import until

@@ -12,9 +12,9 @@ from itertools import count
 
 import pytest
 
+from parkingd.carpark.lanes.pulses import BACKLOG_MS, HOLD_MS
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.formats.documents.document_values import rfc3339
-from parkingd.protocol.lanes.pulses import BACKLOG_MS, HOLD_MS
 from parkingd.system import clock
 from tests import ROOT
 from tests.sim.models.timetable_reference import wall_ms

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 import pytest
 
-from parkingd.protocol.notifications.timing import RESTART_MS
+from parkingd.carpark.notifications.timing import RESTART_MS
 from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import NetLab, last
 from tests.system.net.two_machines import HOLDER, NAMES, STANDBY, TITLE, Site, holds_within

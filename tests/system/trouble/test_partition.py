@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.protocol.readings.rereads import SIMULTANEOUS_MS
+from parkingd.carpark.readings.rereads import SIMULTANEOUS_MS
 from tests.support.harness import Cluster, Daemon, agree
 from tests.support.polling import until
 from tests.system.trouble.cable import Cable

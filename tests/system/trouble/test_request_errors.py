@@ -65,7 +65,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
         ("parkingd.web.api.service:ApiService._route", "track"),
         ("parkingd.web.api.answers:Answers.ask", "track"),
         ("parkingd.control.server:parse_command", "track"),
-        ("parkingd.protocol.node.node:Node.submit_tracks", "A1"),
+        ("parkingd.node.node:Node.submit_tracks", "A1"),
         ("parkingd.control.server:to_wire", "A1"),
     ],
 )
@@ -79,7 +79,7 @@ def test_an_exception_while_serving_a_request_gives_status_500(cluster, target, 
 @pytest.mark.parametrize(
     ("target", "trigger", "words"),
     [
-        ("parkingd.protocol.node.node:Node.submit", "ReadVehicles", ("vehicles",)),
+        ("parkingd.node.node:Node.submit", "ReadVehicles", ("vehicles",)),
         ("parkingd.control.server:encode_reply", "VehicleList", ("vehicles",)),
         ("parkingd.storage.history.journal:line_document", "", ("log",)),
         ("parkingd.storage.history.history:History.counts", "", ("report",)),

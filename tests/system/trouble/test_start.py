@@ -306,7 +306,7 @@ sys.exit(main(sys.argv[1:]))
     ("module", "name"),
     [
         ("parkingd.storage.state.database", "Database.apply"),  # in the writer thread
-        ("parkingd.protocol.node.node", "Node.tick"),  # in a callback
+        ("parkingd.node.node", "Node.tick"),  # in a callback
         ("parkingd.peers.discovery.local", "LocalSource._scan"),  # in a task
     ],
 )

@@ -10,9 +10,9 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.protocol.api.commands import SetMode, SetSpaces
-from parkingd.protocol.operator.queries.dropped_settings import DroppedSettings
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 from tests.support.merge_situations import (
     CLOCKS,

@@ -29,7 +29,7 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, SettingList
 from tests.support.sample_requests import GOOD
 from tests.support.scripted import Stage
-from tests.unit.protocol.steps import silence
+from tests.support.steps import silence
 
 EXAMPLES = {verb: command for verb, _, command in reversed(GOOD)}
 """One command for each verb of the node."""

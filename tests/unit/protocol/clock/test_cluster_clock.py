@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.carpark.routing.delegated_forms import request_of
 from parkingd.core.events.records import CAUSES, TIME, dot_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_SEQ
@@ -12,7 +13,6 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
 from parkingd.protocol.clock.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
-from parkingd.protocol.routing.delegated_forms import request_of
 from parkingd.protocol.wire.messages import Heartbeat
 from tests.support.scripted import WALL_MS, Box, Stage
 from tests.support.watching import REQUEST, member

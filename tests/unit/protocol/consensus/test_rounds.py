@@ -40,8 +40,8 @@ from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Address
 from tests.support.rows import ROW_PLATE
 from tests.support.scripted import Box, Stage
+from tests.support.steps import silence
 from tests.support.watching import REQUEST, owners, status, warns
-from tests.unit.protocol.steps import silence
 
 
 def found(spaces: int = 3, *names: str) -> tuple[Stage, list[Box]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.carpark.operator.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -16,7 +17,6 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.context.journal import count_change
-from parkingd.protocol.operator.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
 from parkingd.protocol.values.lines import AHEAD
 from parkingd.protocol.wire.messages import Delta
 from parkingd.storage.history.journal import line_document

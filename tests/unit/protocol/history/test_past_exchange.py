@@ -9,6 +9,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
+from parkingd.carpark.reconcile.restamping import Restamping
 from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.facts import StorageRebuilt
@@ -23,8 +25,6 @@ from parkingd.protocol.history.past_exchange.copying import (
     ROUND_MS,
     STEP_MS_MAX,
 )
-from parkingd.protocol.operator.queries.warning_monitor import EXPIRY_MS
-from parkingd.protocol.reconcile.restamping import Restamping
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.values.past import (
     PAGE_LINES_MAX,

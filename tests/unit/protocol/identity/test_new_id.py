@@ -15,8 +15,8 @@ from parkingd.protocol.wire.messages import (
     PullReply,
 )
 from tests.support.scripted import Stage
+from tests.support.steps import fill, gate_of, renew, repair_disk
 from tests.support.watching import ask_in, candidates, decision, enter, serves
-from tests.unit.protocol.steps import fill, gate_of, renew, repair_disk
 
 
 def test_heartbeats_name_the_gates_that_were_claimed_under_the_old_id() -> None:

@@ -12,9 +12,9 @@ from parkingd.protocol.identity.own_id import DEFER_FROM_IDS, DEFER_MS
 from parkingd.protocol.values.limits import ORIGINS_MAX
 from tests.support.nights import commit_bytes, id_count, switch_off, switch_on
 from tests.support.scripted import Box, Stage
+from tests.support.steps import renew
 from tests.support.watching import ask_in, decision, serves, warns
-from tests.unit.protocol.devices.settings import apply
-from tests.unit.protocol.steps import renew
+from tests.unit.carpark.device_status.settings import apply
 
 
 @pytest.fixture

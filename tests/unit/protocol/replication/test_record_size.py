@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.operator import group_settings
 from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
@@ -26,7 +27,6 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.commands import AskToEnter, SetGroupSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Decision, Failure
-from parkingd.protocol.operator import group_settings
 from parkingd.protocol.values.limits import (
     CHUNK_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,

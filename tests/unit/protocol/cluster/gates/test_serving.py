@@ -18,6 +18,7 @@ from parkingd.protocol.wire.messages import (
     SnapshotRequest,
 )
 from tests.support.scripted import Box, Packet, Stage
+from tests.support.steps import repair_disk
 from tests.support.watching import (
     ask_in,
     beats,
@@ -34,7 +35,6 @@ from tests.support.watching import (
     wait_until,
     warns,
 )
-from tests.unit.protocol.steps import repair_disk
 
 
 def epochs(box: Box) -> dict[int, int]:

@@ -1,0 +1,119 @@
+"""The state of a pending `enter` request."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from parkingd.carpark.readings.car_events.passages import Placed
+from parkingd.core.cars.plate_list import is_denied
+from parkingd.core.events.records import GROUP, Listed, Stay
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.time.ids import ReplicaId
+from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.denials import Denial
+from parkingd.protocol.values.lines import Detail
+from parkingd.protocol.wire.messages import NEW_CAR, Address, Earlier, Passage, Route
+
+
+class Refusal(NamedTuple):
+    """A denial, and the hint that explains it."""
+
+    reason: Denial
+    hint: str = ""
+    detail: Detail = ()
+    """What the journal shows besides the reason."""
+
+
+@dataclass(slots=True)
+class AwaitedAck:
+    """The admission that another gate owner must acknowledge, and when that owner times out."""
+
+    origin: ReplicaId
+    seq: int
+    due_ms: int
+
+
+@dataclass(slots=True, eq=False)
+class PendingEnter:
+    """An `enter` request without a response yet, from a client or forwarded by another node."""
+
+    plate: str
+    """The plate as it was typed."""
+    gate: int
+    request: bytes
+    deadline_ms: int
+    handle: int | None
+    """The client's handle; None if another node forwarded the request."""
+    route: Address | Route | None = None
+    """The return path to the forwarding node."""
+    nonce: int = 0
+    """The nonce that the forwarding node chose."""
+    known_claim: tuple[int, str] = (0, "")
+    """(epoch, owner) of the greatest claim to the gate that the forwarding node knows."""
+    seen: FencingToken | None = None
+    """The greatest fencing token that the barrier has seen, if it has rejected a smaller one."""
+    sent_ms: int | None = None
+    """When the forwarding node sent the request, in monotonic milliseconds of this node."""
+    via: tuple[str, ...] = ()
+    """The nodes that the request has passed, if it may be relayed."""
+    passage: Passage | None = None
+    read_ms: int | None = None
+    """When the car was read, in monotonic milliseconds. Older versions do not forward that."""
+    by: str = ""
+    earlier: Earlier = NEW_CAR
+    """What the node that has the client knows about earlier readings of this car: see
+    `AskToEnter`."""
+    is_partial: bool = False
+    """``plate`` is a camera's partial reading, which is unreadable unless it matches a plate."""
+    is_repeated: bool = False
+    """The request id had an effect before, perhaps by an earlier attempt of this node."""
+    forward_nonce: int | None = None
+    """The nonce with which this node forwarded the request, while a response may still arrive."""
+    forward_fence: FencingToken | None = None
+    """The fencing token of the claim under which the request was forwarded."""
+    attempts: int = 0
+    """How often this node has forwarded the request. An effect that is found after an attempt is
+    attributed to that attempt."""
+    tried: list[str] = field(default_factory=list)
+    """The members to which the request was sent under that claim, in order."""
+    waiting_ms: int | None = None
+    """Since when the request has been waiting for the owner of its gate."""
+    awaited: dict[str, AwaitedAck] = field(default_factory=dict)
+    """The acknowledgements for which the request has waited, by member."""
+    resend_ms: int = 0
+    """When the request is forwarded again under the same claim."""
+    next_ms: int = 0
+    """The time of the next retry, in monotonic milliseconds."""
+    key: str = ""
+    """The plate, normalised."""
+    listed: Listed | None = None
+    """The car's entry in the list of known plates, if it applies."""
+    lapse: Refusal | None = None
+    """Why the car's entry does not apply, if it has one."""
+    placed: Placed | None = None
+    """What the request means for its passage, if it has one."""
+    waiting: Stay | None = None
+    """The stay of this very car, if an earlier reading has admitted it."""
+
+    @property
+    def entry_id(self) -> bytes:
+        """The request id under which the entry is recorded."""
+        return self.request if self.placed is None else self.placed.next_id
+
+    @property
+    def command(self) -> AskToEnter:
+        """The request as a command."""
+        return AskToEnter(
+            self.plate, self.gate, self.request, self.seen, passage=self.passage, by=self.by
+        )
+
+    @property
+    def group(self) -> str:
+        """The car's group, or the empty string."""
+        return "" if self.listed is None else self.listed[GROUP]
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the list of known plates denies the car."""
+        return self.listed is not None and is_denied(self.listed)

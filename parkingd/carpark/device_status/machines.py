@@ -1,0 +1,255 @@
+"""What each node reports about its machine, and about the others' ports for cameras.
+
+Nodes with equal addresses are one machine. The sandbox of the service hides keepalived, so a node
+detects keepalived only by its requests for ``/readyz/cameras``. They name the address that
+keepalived manages. Those requests come over loopback and cannot show whether a firewall blocks the
+port. So the machines also probe each other's port, at the address that cameras use.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Mapping
+from typing import Final, NamedTuple
+
+from parkingd.carpark.device_status.endpoints import MACHINE_SLOT
+from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.states import CameraState
+from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.facts import ApiPort, KeepalivedAsked, MachineChecked, PortsProbed
+from parkingd.protocol.api.node_warnings import Severity, WarningKind
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
+from parkingd.protocol.wire.layout import shortened
+from parkingd.protocol.wire.messages import DeviceState
+
+MACHINE: Final = "machine"
+"""The kind of the report."""
+
+HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
+
+ASKED_MS: Final = 10_000
+"""keepalived asks each second. After this long without a request, it counts as stopped."""
+PROBES_FAILED_MIN: Final = 3
+"""A port is blocked after this many failed probes in a row."""
+
+_UNHEARD_HOLDER: Final = ""
+"""The name under which the shared address is probed while no running node holds it."""
+_NO_KEEPALIVED: Final = KeepalivedAsked("", "no keepalived checks its API")
+_HANDICAPS: Final = frozenset(
+    {it for it in WarningKind if it.severity is Severity.CRITICAL}
+    | {WarningKind.DISK_ALMOST_FULL, WarningKind.DEVICE_UNUSABLE, WarningKind.FEW_DESCRIPTORS}
+)
+"""A node with one of these warnings may be unable to serve alone."""
+
+
+class Machine(NamedTuple):
+    """What one node reports about its machine."""
+
+    address: str
+    """The shared address that the report is about."""
+    is_ready: bool
+    hosts: tuple[str, ...]
+    role: str
+    problem: str
+    """Why the role is `UNABLE`."""
+    managed_address: str
+    """The address that the machine's keepalived manages; empty if keepalived does not name it."""
+    has_handicap: bool
+    api: ApiPort | None
+    probes: Mapping[str, bool]
+    """Node -> whether its port answers this one. An uncertain result is absent."""
+
+    def to_wire(self) -> DeviceState:
+        """The report in the fields of a device's state."""
+        api = self.api or ApiPort(0, False)
+        probes = " ".join(f"{node}={int(answers)}" for node, answers in self.probes.items())
+        return DeviceState(
+            MACHINE,
+            self.address,
+            self.is_ready,
+            sender=shortened(" ".join(self.hosts)),
+            cause=self.role,
+            detail=self.problem,
+            target=self.managed_address,
+            needs_action=self.has_handicap,
+            interval_ms=api.port,
+            is_direct=api.has_tls,
+            message=probes[:DEVICE_MESSAGE_BYTES_MAX],
+        )
+
+    @classmethod
+    def from_wire(cls, state: DeviceState) -> Machine | None:
+        """The inverse of `to_wire`; None for a report of another kind."""
+        if state.kind != MACHINE:
+            return None
+        api = ApiPort(state.interval_ms, state.is_direct)
+        probes = (it.partition("=") for it in state.message.split())
+        return cls(
+            address=state.name,
+            is_ready=state.is_configured,
+            hosts=tuple(state.sender.split()),
+            role=state.cause,
+            problem=state.detail,
+            managed_address=state.target,
+            has_handicap=state.needs_action,
+            api=api if 0 < api.port < 2**16 else None,
+            probes={node: result == "1" for node, _, result in probes if result},
+        )
+
+
+class Machines:
+    """Publishes this node's report, and reads those of all nodes."""
+
+    def __init__(self, shared: NodeContext, exchange: ReportExchange, faults: OpenFaults) -> None:
+        self._shared, self._exchange, self._faults = shared, exchange, faults
+        self._asked, self._asked_until_ms = _NO_KEEPALIVED, 0
+        self.checked: MachineChecked | None = None
+        """The latest check of this machine."""
+        self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
+        """The latest rounds of probes."""
+        self._failures: dict[str, int] = {}
+        """Running node -> the number of failed probes in a row."""
+
+    @property
+    def address(self) -> str:
+        """The shared address, or `NO_ADDRESS`."""
+        return str(self._shared.replica.state.metadata.rule(ADDRESS))
+
+    def observe(self, fact: KeepalivedAsked | MachineChecked | PortsProbed, now: Now) -> None:
+        """Update this node's report."""
+        asked = self._asked if now.mono_ms < self._asked_until_ms else _NO_KEEPALIVED
+        match fact:
+            case KeepalivedAsked():
+                if fact.address == self.address or asked.address != self.address:  # Two may run.
+                    self._asked = fact
+                    self._asked_until_ms = now.mono_ms + ASKED_MS
+            case PortsProbed(answers=answers):
+                self._rounds.append(answers)
+                self._failures = {
+                    node: 0 if answers[node] else self._failures.get(node, 0) + 1
+                    for node, machine in self.running().items()
+                    if node in answers and machine.is_ready
+                }
+            case MachineChecked():
+                self._exchange.put_if_changed(MACHINE_SLOT, self._own_report(fact, asked), now)
+                self.checked = fact
+
+    def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked) -> Machine:
+        problem = asked.problem if checked.has_link else "it has no link to that network"
+        if asked.address not in ("", self.address):
+            problem = f"its keepalived has the address {asked.address}"
+        if checked.holds_address:
+            role = HOLDER
+        elif problem:
+            role = UNABLE
+        else:
+            role = STANDBY
+        return Machine(
+            address=self.address,
+            is_ready=checked.is_ready,
+            hosts=checked.hosts,
+            role=role,
+            problem=problem,
+            managed_address=asked.address,
+            has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings),
+            api=checked.api,
+            probes={
+                node: failures == 0
+                for node, failures in self._failures.items()
+                if failures == 0 or failures >= PROBES_FAILED_MIN
+            },
+        )
+
+    def running(self) -> dict[str, Machine]:
+        """The running nodes that have reported on the current address, sorted by name."""
+        return self._reports(only_running=True)
+
+    def _reports(self, *, only_running: bool) -> dict[str, Machine]:
+        address = self.address
+        reports = self._exchange.reports(Machine, only_running=only_running)
+        machines = {it.node: it.state for it in reports if it.state.address == address}
+        return {node: machines[node] for node in sorted(machines)}
+
+    def is_local(self, node: str) -> bool:
+        """Whether that other node runs on this machine, or last did."""
+        if self.checked is None:
+            return False
+        for report in self._exchange.reports(Machine):
+            if report.node == node:
+                return report.state.hosts == self._exchange.own(MACHINE_SLOT, Machine).hosts
+        last = self._shared.whereabouts.get(node)
+        return last is not None and last.address.host in (*self.checked.hosts, "127.0.0.1", "::1")
+
+    def camera_ports(self) -> dict[str, ApiPort]:
+        """Where cameras reach each node, or would after a failover. Absent nodes are included."""
+        cameras = [it for it in self._exchange.reports(CameraState) if it.state.is_configured]
+        # No camera reaches a blocked port, so its open fault keeps the address.
+        targets = {(it.node, self._faults.get(port_subject(it.node))) for it in cameras}
+        targets |= {(it.node, it.state.target) for it in cameras if it.state.is_direct}
+        ports = {}
+        for node, machine in self._reports(only_running=False).items():
+            hosts = [it for it in machine.hosts if it != machine.address]
+            if machine.api is None or not hosts:
+                continue
+            if used := [it for it in hosts if (node, it) in targets]:
+                ports[node] = machine.api._replace(host=used[0])
+            elif machine.address != NO_ADDRESS and machine.role != UNABLE:
+                ports[node] = machine.api._replace(host=_nearest(hosts, machine.address))
+        return ports
+
+    def probe_targets(self) -> dict[str, ApiPort]:
+        """The ports that this node has to probe. A node outside the cameras' network probes no
+        port."""
+        own = self.checked
+        ports = self.camera_ports()
+        if own is None or not (own.has_link or self._shared.settings.name in ports):
+            return {}
+        targets = {node: it for node, it in ports.items() if it.host not in own.hosts}
+        if own.has_link and not own.holds_address:
+            for node in with_role(self.running(), HOLDER) or [_UNHEARD_HOLDER]:
+                if port := ports.get(node, own.api):
+                    targets[node] = port._replace(host=self.address)
+        return targets
+
+    @property
+    def has_unheard_holder(self) -> bool:
+        """Whether the shared (virtual) IP address answers, although no node that is known to run
+        holds it. This indicates a partition."""
+        return self.answers(_UNHEARD_HOLDER)
+
+    @property
+    def lacks_link(self) -> bool:
+        """Whether a shared address is set, and this machine has no link to its network."""
+        return self.address != NO_ADDRESS and self.checked is not None and not self.checked.has_link
+
+    def answers(self, node: str) -> bool:
+        """Whether that node has answered a recent probe. An absent node may still serve."""
+        return any(it.get(node) for it in self._rounds)
+
+
+def port_subject(node: str) -> str:
+    """The key under which `OpenFaults` records that the camera port of ``node`` is blocked. The
+    value of that fault is the address of the port."""
+    return f"port {node}"
+
+
+def with_role(machines: Mapping[str, Machine], *roles: str) -> list[str]:
+    """The nodes that have one of these roles."""
+    return [node for node, machine in machines.items() if machine.role in roles]
+
+
+def count_machines(machines: Mapping[str, Machine], nodes: Iterable[str]) -> int:
+    """The number of machines on which these nodes run."""
+    return len({machines[it].hosts for it in nodes if it in machines})
+
+
+def _nearest(hosts: Iterable[str], address: str) -> str:
+    """The host that has the most leading bytes in common with the IPv4 address."""
+
+    def matches(host: str) -> list[bool]:
+        return [a == b for a, b in zip(host.split("."), address.split("."), strict=False)]
+
+    return max(hosts, key=matches)

@@ -1,0 +1,116 @@
+"""Joins the checks of the lanes, the machines and the ways between them into one assessment."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.health.camera_routes import CameraRoutes
+from parkingd.carpark.health.failover import failover_verdict, machine_risks
+from parkingd.carpark.health.lanes import LaneCheck
+from parkingd.carpark.health.openings import Openings
+from parkingd.carpark.health.risks import NO, UNKNOWN, Risk
+from parkingd.carpark.health.shared_address import address_risks
+from parkingd.core.lot.registers import NO_ADDRESS
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.api.outcomes import Verdict
+from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.members import ALIVE
+
+SETTLE_MS: Final = 15_000
+"""How long a mistake must last before it becomes a warning. If halved, a slow start of keepalived
+causes a warning."""
+
+
+class Assessment(NamedTuple):
+    """What one node concludes about the car park."""
+
+    warnings: list[NodeWarning]
+    """All warnings and notices."""
+    is_checking: bool
+    """It is not known yet whether some lane works."""
+    failover: Verdict
+
+
+class SiteHealth:
+    """Assesses the car park. The warning monitor does so once a second."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        attendance: Attendance,
+        devices: Overview,
+        machines: Machines,
+        openings: Openings,
+        faults: OpenFaults,
+    ) -> None:
+        self._shared, self._attendance = shared, attendance
+        self._devices, self._machines, self._openings = devices, machines, openings
+        self._routes = CameraRoutes(shared, devices.exchange, machines, faults)
+        self._since_ms: dict[object, int] = {}
+
+    def roles(self, now: Now) -> tuple[tuple[str, str], ...]:
+        """Each member with its role for the shared address, if one is set."""
+        if self._machines.address == NO_ADDRESS:
+            return ()
+        known = {node: it.role for node, it in self._machines.running().items() if it.is_ready}
+        names = sorted({self._shared.settings.name, *self._attendance.states(now)})
+        return tuple((it, known.get(it, UNKNOWN)) for it in names)
+
+    def assess(self, warnings: Sequence[NodeWarning], now: Now) -> Assessment:
+        """Check the lanes and the failover. ``warnings`` are those of all other parts of the node;
+        the result includes them."""
+        running = self._machines.running()
+        risks = self._risks(now)
+        mistakes = [it.warning for it in risks if it.warning]
+        settled = self._settled(mistakes, now)
+        exchange = self._devices.exchange
+        outages = self._devices.outages(now)
+        lanes = LaneCheck(
+            self._shared, exchange, self._routes, self._openings, running, outages, now
+        )
+        down = list(lanes.down([*warnings, *settled]))
+        unreliable = list(lanes.unreliable())
+        risks += [Risk(UNKNOWN, it.text) for it in unreliable]
+        is_checking = lanes.is_incomplete
+        if len(settled) < len(mistakes):
+            is_checking |= len(list(lanes.down([*warnings, *mistakes]))) > len(down)
+        stopped = [*down, *(it for it in warnings if it.kind is WarningKind.GATES_UNOWNED)]
+        failover = failover_verdict([Risk(NO, stopped[0].text)] if stopped else risks)
+        causes = lanes.demote_consequences([*warnings, *settled])
+        return Assessment([*down, *unreliable, *causes], is_checking, failover)
+
+    def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
+        """The warnings about a wrong failover setup that have lasted for `SETTLE_MS`. A blocked
+        port need not wait, because it has already failed several probes."""
+        before = self._since_ms
+        self._since_ms = {it.identity: before.get(it.identity, now.mono_ms) for it in mistakes}
+        return [
+            it
+            for it in mistakes
+            if now.mono_ms - self._since_ms[it.identity] >= SETTLE_MS
+            or it.kind is WarningKind.CAMERA_PORT_BLOCKED
+        ]
+
+    def _risks(self, now: Now) -> list[Risk]:
+        shared = self._shared
+        attendance = self._attendance
+        running = self._machines.running()
+        states = attendance.states(now)
+        alive = {shared.settings.name, *(name for name in states if states[name] is ALIVE)}
+        starting = sorted(it for it in alive if it not in running or not running[it].is_ready)
+        if starting:
+            risks = [Risk(UNKNOWN, f"no report from {', '.join(starting)} yet")]
+        else:
+            risks = list(machine_risks(shared, self._devices.exchange, running))
+        if shared.settings.name in running:
+            are_all_ready = not (starting or attendance.silent(now) or attendance.stopped(now))
+            risks += address_risks(self._machines, running, are_all_ready=are_all_ready)
+            risks += self._routes.port_risks(running, shared.clock.cluster_time_ms(now))
+            risks += self._routes.camera_risks(running, now, are_all_ready=are_all_ready)
+        return risks

@@ -1,0 +1,97 @@
+"""The interface through which `Node` calls the parts of this package."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from parkingd.carpark.device_status.endpoints import Endpoints
+from parkingd.carpark.device_status.quality import ReadingQuality
+from parkingd.carpark.health.openings import Openings
+from parkingd.carpark.lanes.broadcasts import Turns
+from parkingd.carpark.lanes.camera_lanes import CameraLanes
+from parkingd.carpark.lanes.checks import Checks
+from parkingd.carpark.lanes.pulses import Pulses
+from parkingd.carpark.lanes.relays import Relays
+from parkingd.carpark.lanes.requests import LaneRequests
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.facts import BarrierAnswered, LocalBarriers
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.messages import ApproachSeen, BarrierQuery, Opened, Opening, Sender
+
+
+class Lanes:
+    """The barriers at one node."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        endpoints: Endpoints,
+        quality: ReadingQuality,
+        openings: Openings,
+        is_ready: Callable[[], bool],
+        turns: Turns,
+    ) -> None:
+        self.turns = turns
+        self.relays = Relays(shared, endpoints)
+        self.pulses = Pulses(shared, self.relays, openings, is_ready)
+        self.cameras = CameraLanes(shared, quality)
+        self.requests = LaneRequests(shared, self.relays, self.pulses, self.cameras)
+        self.checks = Checks(shared, self.relays, endpoints)
+
+    def receive(
+        self, sender: Sender, message: Opening | Opened | BarrierQuery | ApproachSeen, now: Now
+    ) -> None:
+        """Handle a message of a member."""
+        if isinstance(message, BarrierQuery):
+            self.relays.check(message.gate, now)
+        elif isinstance(message, ApproachSeen):
+            self.cameras.receive(sender, message, now)
+        else:
+            self.pulses.receive(sender, message, now)
+
+    def observe(self, fact: LocalBarriers | BarrierAnswered, now: Now) -> None:
+        """Handle a report of the adapter."""
+        if isinstance(fact, LocalBarriers):
+            self.relays.attach(fact.gates, now)
+        else:
+            self.pulses.on_answer(fact, now)
+
+    def housekeep(self, now: Now) -> None:
+        """Check the relays, and forget old cars and finished requests to open a barrier. Call this
+        once a second."""
+        self.relays.tick(now)
+        self.pulses.sample_context(now)
+        self.pulses.forget(now)
+        self.cameras.expire(now)
+        self.pulses.due_ms = now.mono_ms  # Only `advance` pulses: it sees the whole turn.
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether `advance` may have something to do."""
+        is_waiting = self.pulses.due_ms is not None or bool(
+            self.checks.waiting or self.cameras.screened
+        )
+        return is_waiting or self.relays.is_any_own or self.requests.is_busy
+
+    def advance(self, now: Now) -> None:
+        """Send the barrier pulses that are due, and hold or release the replies in the outbox."""
+        requests, pulses = self.requests, self.pulses
+        pulses.follow_modes(now)
+        self.cameras.note_decisions(now)
+        requests.screen_replies(now)
+        requests.start_openings(now)
+        if pulses.due_ms is not None:
+            pulses.advance(now)
+        requests.release(now)
+        self.cameras.note_pulses(now)
+        self.checks.answer(now)
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """The time of the next tick, in monotonic milliseconds."""
+        due_ms = [deadline_ms for _, _, deadline_ms in self.requests.held]
+        due_ms += [each.until_ms for each in self.checks.waiting]
+        if self.pulses.due_ms is not None:
+            due_ms.append(self.pulses.due_ms)
+        if (turn_ms := self.turns.next_deadline(now_ms)) is not None:
+            due_ms.append(turn_ms)
+        return min(due_ms, default=None)

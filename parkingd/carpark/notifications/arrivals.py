@@ -1,0 +1,176 @@
+"""The blocked and marked plates that have come to a gate.
+
+A plate is *marked* if its group or reason in the list of known plates has a word that a recipient
+has chosen. A recipient of blocked plates also hears of a reading that only resembles one.
+
+Only the deciding node has the journal line of a denial, so each node reports what its journal
+shows. `forget` clears the plates of all reports.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+
+from parkingd.carpark.notifications.board import Board
+from parkingd.core.cars.list_matches import similar_blocked
+from parkingd.core.cars.plate_list import ticket_of
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.plates.normalization import partial_key
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.event_types import DENIED
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.lines import AFTER, READ_AS, TEXT, Occurrence
+from parkingd.protocol.wire.messages import DeviceState
+
+ARRIVAL: Final = "arrival"
+"""The kind of the report."""
+REPEAT_MS: Final = 600_000
+"""The same car with the same result is reported once in this time. A journal line that is older
+than this is not reported."""
+
+_RESULTS: Final = {
+    DENIED: "was denied",
+    "admitted": "came in",
+    "entered": "came in",
+    "corrected": "came in",
+}
+_NO_ARRIVALS: Final = (("by", "import"), ("by", "merge"))
+_RESEMBLES: Final = "only resembles a plate that "
+"""Precedes the result on the wire. Version 0.5.0 ignores the reading, and sends "blocked plate",
+the plate and the result as one sentence, which must be true."""
+
+
+class Arrival(NamedTuple):
+    """A car that has come to a gate, and whose plate is blocked or is marked for notification.
+    Times are cluster time."""
+
+    plate: str
+    """Empty after a `forget`."""
+    result: str
+    """What has happened to the car, in the words of the message."""
+    gate_name: str
+    arrived_ms: int
+    reported_ms: int
+    reading: str = ""
+    """What was read, if it only resembles ``plate``."""
+
+    def to_wire(self) -> DeviceState:
+        """The report in the fields of a device's state."""
+        return DeviceState(
+            ARRIVAL,
+            name=_RESEMBLES + self.result if self.reading else self.result,
+            is_configured=False,
+            heard_ms=self.reported_ms,
+            sender=self.gate_name,
+            car_ms=self.arrived_ms,
+            plate=self.plate,
+            detail=self.reading,
+        )
+
+    @classmethod
+    def from_wire(cls, state: DeviceState) -> Arrival | None:
+        """The inverse of `to_wire`; None for a report of another kind."""
+        if state.kind != ARRIVAL:
+            return None
+        return cls(
+            plate=state.plate,
+            result=state.name.removeprefix(_RESEMBLES),
+            gate_name=state.sender,
+            arrived_ms=state.car_ms,
+            reported_ms=state.heard_ms,
+            reading=state.detail,
+        )
+
+
+class Arrivals:
+    """The recent arrivals that some recipient has asked for."""
+
+    def __init__(self, shared: NodeContext, board: Board[Arrival]) -> None:
+        self._shared = shared
+        self._board = board
+
+    def on_lines(self, lines: Iterable[Occurrence], now: Now) -> None:
+        """Report the arrivals among these new lines of the journal."""
+        metadata = self._shared.replica.state.metadata
+        recipients = [it for it in metadata.devices.recipients if it.blocked or it.marked]
+        if not recipients:
+            return
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        for line in lines:
+            for new in self._arrivals_in(line, now_ms):
+                is_wanted = any(self._listing(it, new) for it in recipients)
+                if is_wanted and not any(_is_repeat(new, it) for it in self._reports()):
+                    self._board.append(new, now)
+
+    def _arrivals_in(self, line: Occurrence, now_ms: int) -> Iterator[Arrival]:
+        """The recent arrival of this line's plate, and that of the blocked plate which its reading
+        resembles most."""
+        result = _RESULTS.get(line.type)
+        if not (line.plate and result) or any(it in line.detail for it in _NO_ARRIVALS):
+            return
+        detail = dict(line.detail)
+        after_ms = detail.get(AFTER)  # A correction follows the entry.
+        arrived_ms = line.at_ms - after_ms if isinstance(after_ms, int) else line.at_ms
+        if now_ms - arrived_ms >= REPEAT_MS:
+            return
+        state = self._shared.replica.state
+        gate = state.metadata.gate_name(line.gate or 0) or f"gate {line.gate}"
+        arrival = Arrival(line.plate, result, gate, arrived_ms, reported_ms=now_ms)
+        yield arrival
+        reading = str(detail.get(READ_AS) or partial_key(str(detail.get(TEXT, ""))) or line.plate)
+        similar = similar_blocked(state.plate_list, reading, now_ms)
+        if similar and not state.rights_of(line.plate, now_ms).is_blocked:
+            yield arrival._replace(plate=similar[0], reading=reading)
+
+    def between(
+        self, recipient: Recipient, after_ms: int, until_ms: int
+    ) -> Iterator[tuple[str, str]]:
+        """The arrivals for this recipient that were first reported within these cluster times. Each
+        is a headline, and what the list says about the plate."""
+        arrivals = self._reports()
+        for index, arrival in enumerate(arrivals):
+            if not after_ms < arrival.reported_ms <= until_ms:
+                continue
+            if any(_is_repeat(arrival, earlier) for earlier in arrivals[:index]):
+                continue
+            listing = self._listing(recipient, arrival)
+            if listing is None:
+                continue
+            label, about = listing
+            car = f"{label} plate {arrival.plate}"
+            if arrival.reading:
+                car = f"{arrival.reading}, which only resembles the {car},"
+            headline = f"{car} {arrival.result} at {arrival.gate_name}"
+            minutes = (until_ms - arrival.arrived_ms) // 60_000
+            if minutes > 1:
+                headline += f", {minutes} minutes ago"
+            yield headline, about
+
+    def _reports(self) -> list[Arrival]:
+        arrivals = (it.state for it in self._board.read(only_running=False) if it.state.plate)
+        return sorted(arrivals, key=lambda it: it.reported_ms)
+
+    def _listing(self, recipient: Recipient, arrival: Arrival) -> tuple[str, str] | None:
+        """("blocked" or "marked", what the list of known plates says about this plate); None if the
+        recipient does not want to hear of the plate."""
+        rights = self._shared.replica.state.rights_of(arrival.plate, arrival.reported_ms)
+        if rights.entry is None:
+            return None
+        period = ticket_of(rights.entry)
+        word = re.escape(recipient.marked)
+        about = "; ".join(filter(None, (period.holder, period.group, period.reason)))
+        if recipient.blocked and rights.is_blocked:
+            return "blocked", about
+        if arrival.reading:
+            return None
+        if word and re.search(rf"(?i)(?<!\w){word}(?!\w)", f"{period.group}\n{period.reason}"):
+            return "marked", about
+        return None
+
+
+def _is_repeat(one: Arrival, other: Arrival) -> bool:
+    is_close = abs(one.arrived_ms - other.arrived_ms) < REPEAT_MS
+    is_same_car = (one.plate, one.reading) == (other.plate, other.reading)
+    return is_close and is_same_car and one.result == other.result

@@ -1,0 +1,93 @@
+"""The commands that set the reserved spaces and the limit of a group."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from parkingd.carpark.operator.register_writes import write_registers
+from parkingd.core.events.records import GROUP
+from parkingd.core.lot.groups import (
+    group_register,
+    group_value,
+    is_same_group,
+    limit_register,
+    shown_group,
+    shown_limit,
+)
+from parkingd.core.lot.registers import NO_LIMIT
+from parkingd.core.remarks import Coded
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import SetGroupSpaces, SetLimit
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.limits import GROUPS_MAX
+
+
+def set_for_group(
+    shared: NodeContext, command: SetGroupSpaces | SetLimit, now: Now
+) -> Change | Failure:
+    """Check the change, and write the group's register."""
+    if isinstance(command, SetLimit):
+        return _set_limit(shared, command, now)
+    return _set_spaces(shared, command, now)
+
+
+def _set_spaces(shared: NodeContext, command: SetGroupSpaces, now: Now) -> Change | Failure:
+    record, group = shared.replica.state.metadata, command.group
+    old_spaces = record.spaces_of(group)
+    if command.spaces and not old_spaces and len(record.groups) >= GROUPS_MAX:
+        reason = f"{GROUPS_MAX:,} groups have spaces, which is the limit: nothing was changed"
+        return Failure(ErrorCode.USAGE, reason, "set the spaces of an unused group to 0")
+    others = sum(most for _, most in record.groups.values()) - old_spaces
+    if others + command.spaces > record.spaces:
+        wanted = f"{others + command.spaces} spaces would be kept for groups"
+        return Failure(
+            ErrorCode.USAGE,
+            Coded(
+                f"{wanted}, and the lot has {record.spaces}: nothing was changed",
+                "groups_exceed_spaces",
+                field="spaces",
+            ),
+            "`parkingd-ctl lot` shows the spaces of all groups",
+        )
+    change = SettingChange(shown_group(group), old_spaces, command.spaces)
+    values = ((group_register(group), group_value(group, command.spaces)),)
+    outcome = write_registers(shared, command, values, (change,), command.current, now)
+    return _with_warnings(outcome, _unusable_spaces(group, command.spaces, record.limit_of(group)))
+
+
+def _set_limit(shared: NodeContext, command: SetLimit, now: Now) -> Change | Failure:
+    state, group, limit = shared.replica.state, command.group, command.limit
+    old = state.metadata.limit_of(group)
+    if limit is not None and old is None and len(state.metadata.limits) >= GROUPS_MAX:
+        reason = f"at most {GROUPS_MAX:,} groups can have a limit: nothing was changed"
+        return Failure(ErrorCode.USAGE, reason, "set the limit of an unused group to none")
+    new = NO_LIMIT if limit is None else limit
+    change = SettingChange(shown_limit(group), NO_LIMIT if old is None else old, new)
+    values = ((limit_register(group), group_value(group, new)),)
+    outcome = write_registers(
+        shared, command, values, (change,), command.current, now, needs_level_6=limit is not None
+    )
+    warnings = _unusable_spaces(group, state.metadata.spaces_of(group), limit)
+    is_removed = limit is None and old is not None
+    entries = state.plate_list.entries.values()
+    if not is_removed and not any(is_same_group(it[GROUP], group) for it in entries):
+        text = f"no known plate has the group {group}; check its spelling"
+        warnings += (Coded(text, "group_unknown", group=group),)
+    return _with_warnings(outcome, warnings)
+
+
+def _unusable_spaces(group: str, spaces: int, limit: int | None) -> tuple[str, ...]:
+    if limit is None or spaces <= limit:
+        return ()
+    text = (
+        f"the group {group} has more reserved spaces ({spaces}) than its limit ({limit}); "
+        "no car can use the rest"
+    )
+    return (Coded(text, "limit_below_spaces", group=group, spaces=spaces, limit=limit),)
+
+
+def _with_warnings(outcome: Change | Failure, warnings: tuple[str, ...]) -> Change | Failure:
+    if isinstance(outcome, Failure):
+        return outcome
+    return replace(outcome, warnings=outcome.warnings + warnings)

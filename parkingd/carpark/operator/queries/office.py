@@ -1,0 +1,258 @@
+"""What `office`, `search` and `group_report` take from the node's memory, and not the journal."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterable, Mapping
+from itertools import islice
+from typing import Final, NamedTuple
+
+from parkingd.carpark.device_status.endpoints import OFFICE_SLOT
+from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.states import OfficeAddress
+from parkingd.carpark.operator.known_plates import KnownPlates
+from parkingd.carpark.operator.queries.gate_rows import GateRows
+from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.core.cars.plate_list import terms_of
+from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.records import (
+    DETAILS,
+    EXTRA_RAW,
+    PLATE,
+    REASON,
+    TIME,
+    stay_group,
+    time_of,
+)
+from parkingd.core.lot.levels import LEVEL_OF_GROUPS_IN_ENTRIES, level_reached_ms
+from parkingd.core.lot.registers import OFF, PICTURES
+from parkingd.core.plates.normalization import is_unreadable, misread_key, without_region
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.core.time.zones import zone_rule
+from parkingd.protocol.api.node_warnings import NodeWarning, worst_first
+from parkingd.protocol.api.outcomes import DeviceList, GateList, Lot, MemberRow, PlateList
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.history.past.plate_search import (
+    MATCHES,
+    PART,
+    PERMIT,
+    SIMILAR,
+    PlateSearch,
+    TextSearch,
+    ranked,
+)
+from parkingd.protocol.values.past import CarInside
+
+FOUND_MAX: Final = 1_000
+"""The maximum number of plates that a search takes from memory for each kind of match. Lanes wait
+during the search. The journal contributes the most recent plates in any case."""
+
+ALIKE_MAX: Final = 4
+
+STEP_ENTRIES: Final = 250
+"""The entries whose texts are searched between two turns of the lanes."""
+
+
+class LaneFacts(NamedTuple):
+    """What the office shows of a gate, in addition to its row of `gates`."""
+
+    direction: str | None
+    has_barrier: bool
+    mode_by: str | None
+    mode_since_ms: int | None
+
+
+class OfficeView(NamedTuple):
+    """The present state of the car park."""
+
+    lot: Lot | None
+    gates: GateList
+    lanes: list[LaneFacts]
+    """One for each gate."""
+    devices: DeviceList
+    warnings: list[NodeWarning]
+    members: list[tuple[MemberRow, str | None]]
+    """Each member, with the URL of its office if it has one."""
+
+
+class PlateFacts(NamedTuple):
+    """What the replicated state has about one plate."""
+
+    since_ms: int | None
+    """When its latest stay began; None: it is not inside."""
+    text: str | None
+    passed_ms: int
+    """When it last came in or left, as far as the record has that; otherwise 0."""
+    is_gone: bool
+    """Whether the car is probably gone: it has stays, but none of them counts."""
+
+
+class ReportFacts(NamedTuple):
+    """What determines the period of a report by group."""
+
+    now_ms: int
+    """The end of the present millisecond."""
+    zone_rule: str
+    groups_since_ms: int
+    """From when on all nodes have recorded the groups of cars."""
+
+
+class OfficeQueries:
+    """Answers the office's queries from the node's memory, without a quorum. Only `publish` changes
+    anything."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        reports: Reports,
+        gates: GateRows,
+        devices: Overview,
+        exchange: ReportExchange,
+        has_barrier: Callable[[int], bool],
+    ) -> None:
+        self._shared = shared
+        self._reports = reports
+        self._gates = gates
+        self._devices = devices
+        self._exchange = exchange
+        self._has_barrier = has_barrier
+        self._known = KnownPlates(shared)
+
+    @property
+    def is_disk_stalling(self) -> bool:
+        """Whether a read of the journal may take seconds, or never end."""
+        return self._shared.replica.is_stalling
+
+    def report_facts(self, now: Now) -> ReportFacts:
+        """The facts for a report by group that begins now."""
+        state = self._shared.replica.state
+        now_ms = self._shared.clock.cluster_time_ms(now) + 1
+        groups_ms = level_reached_ms(state.metadata, LEVEL_OF_GROUPS_IN_ENTRIES, now_ms)
+        return ReportFacts(now_ms, zone_rule(state.metadata.time_zone), groups_ms)
+
+    def cars_inside(self) -> Generator[None, None, dict[str, CarInside]]:
+        """The cars that count as inside, in steps between which cars may come and go."""
+        state = self._shared.replica.state
+        cars = {}
+        for place, plate in enumerate(state.stays.entry_plates(), 1):
+            if stay := max(state.count.counted(plate), key=time_of, default=None):
+                cars[plate] = CarInside(stay_since_ms(stay), stay_group(stay))
+            if place % STEP_ENTRIES == 0:
+                yield
+        return cars
+
+    def picture_stamp(self) -> object:
+        """A value that changes whenever the stored pictures must be dropped: at each erasure, and
+        when the setting changes. None while pictures are off."""
+        state = self._shared.replica.state
+        if state.metadata.rule(PICTURES) == OFF:
+            return None
+        return state.stays.erasure_stamp, state.metadata.setting_event(PICTURES)
+
+    def publish(self, url: str, now: Now) -> None:
+        """Tell the members where this node serves the office."""
+        self._exchange.put(OFFICE_SLOT, OfficeAddress(url), now)
+
+    def view(self, now: Now) -> OfficeView:
+        """The present state of the car park, for the office's first view."""
+        reports = self._reports
+        rows = self._gates.rows(now)
+        urls = {it.node: it.state.url for it in self._exchange.reports(OfficeAddress)}
+        return OfficeView(
+            reports.lot(now) if self._shared.has_lot else None,
+            GateList(rows),
+            [self._lane(row.gate, now) for row in rows],
+            self._devices.devices(now),
+            worst_first(reports.assess(rows, now).warnings),
+            [(it, urls.get(it.name)) for it in reports.members(now).items],
+        )
+
+    def _lane(self, gate: int, now: Now) -> LaneFacts:
+        record = self._shared.replica.state.metadata
+        lane = record.devices.gates.get(gate)
+        event = record.mode_event(gate, self._shared.site_time(now))
+        by = since_ms = None
+        if event is not None and isinstance(event.body, Setting):
+            by = event.body.by or record.name_of(event.origin)
+            since_ms = physical_ms(event.time)
+        return LaneFacts(lane.direction if lane else None, self._has_barrier(gate), by, since_ms)
+
+    def search_texts(self, text: str) -> Generator[None, None, dict[str, str]]:
+        """The listed plates whose holder, note or permit matches ``text``, each with the kind of
+        its match. The search pauses between its steps."""
+        match = TextSearch(text).match
+        matches: dict[str, str] = {}
+        entries = list(self._shared.replica.state.plate_list.entries.values())
+        for count, entry in enumerate(entries, 1):
+            terms = terms_of(entry)
+            if how := match(terms.holder, entry[DETAILS][REASON], terms.permit):
+                matches[entry[PLATE]] = how
+            if len(matches) == FOUND_MAX:
+                break
+            if count % STEP_ENTRIES == 0:
+                yield
+        return matches
+
+    def search(
+        self, text: str, seen_ms: Mapping[str, int], named: Mapping[str, str]
+    ) -> list[tuple[str, str]]:
+        """The plates that match ``text``, each with the kind of its match, the best first.
+        ``seen_ms``: the plates that the journal has found, and when each was last at a gate.
+        ``named``: the result of `search_texts`."""
+        if not text:
+            return [(key, named[key]) for key in ranked(named, {})]
+        state = self._shared.replica.state
+        search = PlateSearch(text)
+        matches = _matches(search, state.stays.entry_plates()) | _matches(search, seen_ms)
+        times_ms = {it: stay_since_ms(stay) for it in matches for stay in state.stays.seen(it)}
+        times_ms |= seen_ms
+        matches = {
+            it: how for it, how in matches.items() if it in times_ms and not is_unreadable(it)
+        }
+        listed = _matches(search, state.plate_list.texts)
+        for key in matches:
+            listed.pop(without_region(key), None)
+        matches |= listed
+        for key, how in named.items():
+            by_plate = matches.get(key, SIMILAR)
+            if by_plate == SIMILAR or (by_plate, how) == (PART, PERMIT):
+                matches[key] = how
+        return [(key, matches[key]) for key in ranked(matches, times_ms)]
+
+    def plate(self, key: str) -> PlateFacts:
+        """What the replicated state has about this plate key."""
+        stays = self._shared.replica.state.stays.seen(key)
+        texts = (extra[EXTRA_RAW] for *_, extra in stays if extra is not None)
+        text = next((it for it in texts if it and not misread_key(it, key)), None)
+        since_ms = max(map(stay_since_ms, stays), default=None)
+        is_gone = bool(stays) and not self._shared.replica.state.count.counted(key)
+        left = [physical_ms(it[TIME]) for it in self._shared.replica.state.stays.marks_of(key)]
+        passed_ms = max([since_ms or 0, *left])
+        return PlateFacts(since_ms, text, passed_ms, is_gone)
+
+    def is_waiting(self, gate: int, plate: str | None, denied_ms: int, now: Now) -> bool:
+        """Whether the driver who was denied at this time is still at the gate: see
+        `GateCars.is_waiting`."""
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        return self._shared.journal.gate_cars().is_waiting(gate, plate, denied_ms, now_ms)
+
+    def entry(self, key: str, now: Now) -> tuple[PlateList, str] | None:
+        """The entry for a car with this key, and its `ListedPlate.state`."""
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        standing, entry = self._shared.replica.state.rights_of(key, now_ms)
+        return None if entry is None else (self._known.page([entry], now_ms), standing.value)
+
+    def alike(self, key: str, now: Now) -> list[str]:
+        """A few listed plates that this one resembles: blocked ones, then the most similar."""
+        state = self._shared.replica.state
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        similar = state.plate_list.similar_plates(key)
+        blocked_first = sorted(similar, key=lambda it: not state.rights_of(it, now_ms).is_blocked)
+        return blocked_first[:ALIKE_MAX]
+
+
+def _matches(search: PlateSearch, keys: Iterable[str]) -> dict[str, str]:
+    lines = "\n".join(keys)
+    return {key: it for it in MATCHES for key in islice(search.find(lines, it), FOUND_MAX)}

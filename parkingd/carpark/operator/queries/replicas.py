@@ -1,0 +1,236 @@
+"""Answers `replicas`: the version vector of every node, and what each lacks.
+
+A node reports its causal context in every anti-entropy exchange, but that is seconds ago, and each
+event since then would look missing. So a request first sends a checksum query to the live members,
+whose answers carry their contexts, and waits `REFRESH_MS` for them. A member that does not answer
+keeps its last report, and its row has the age of that report. This node's own row is from the start
+of the request, so that the events which arrive during the wait do not count as missing elsewhere.
+
+A node *lacks* the events of the union of all known contexts that are not in its own. For a silent
+member that is an upper bound, and the events that it has recorded meanwhile are unknown.
+
+A site collects hundreds of replica ids over the years. Only the present id of each node is shown
+separately; all other ids are summed up as `OLD_IDS`.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from parkingd.carpark.operator.queries.retention import retained_log, retained_tombstones
+from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
+from parkingd.core.state.checksums import Checksums
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.protocol.api.replica_outcomes import (
+    OLD_IDS,
+    Delivery,
+    ReplicaList,
+    ReplicaRow,
+    ReplicaState,
+)
+from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.context.deliveries import DeliveryPath
+from parkingd.protocol.context.node_context import NodeContext, from_wire
+from parkingd.protocol.members import ALIVE, ContextReport, Member, MemberState
+from parkingd.protocol.wire.messages import RootAnswer, RootQuery
+
+REFRESH_MS: Final = 250
+"""How long a request waits for the members. If halved, over a mobile network, the rows are those of
+the previous request. If doubled, the dashboard lags while a member is frozen."""
+
+
+class _Known(NamedTuple):
+    """What this node knows of one node."""
+
+    name: str
+    state: MemberState
+    replica: ReplicaId
+    context: CausalContext | None
+    report: ContextReport | None
+
+
+@dataclass(slots=True)
+class Refresh:
+    """A request that waits for the contexts of these members."""
+
+    handle: int
+    deadline_ms: int
+    waiting: set[str]
+    own: _Known
+
+
+class ReplicaQueries:
+    """Runs the requests `replicas` of one node."""
+
+    def __init__(self, shared: NodeContext, attendance: Attendance) -> None:
+        self._shared = shared
+        self._attendance = attendance
+        self.refreshes: dict[int, Refresh] = {}
+        """The requests that have no response yet, by nonce; read only."""
+
+    def ask(self, handle: int, deadline_ms: int, now: Now) -> None:
+        """Query the live members, and respond when all have answered or time runs out."""
+        shared = self._shared
+        nonce = shared.next_nonce()
+        peers = shared.peers_in_lot()
+        deadline_ms = min(deadline_ms, now.mono_ms + REFRESH_MS)
+        waiting = {member.name for member in peers}
+        self.refreshes[nonce] = Refresh(handle, deadline_ms, waiting, self._own(now))
+        for member in peers:
+            shared.outbox.send(member.link, RootQuery(nonce))
+        self.tick(now)
+
+    def receive_answer(self, member: Member, answer: RootAnswer, now: Now) -> None:
+        """Keep the member's context, also if it comes too late for its request."""
+        context = from_wire(answer.context)
+        member.report = ContextReport(context, answer.root, answer.list_checksum, now.mono_ms)
+        if (refresh := self.refreshes.get(answer.nonce)) is not None:
+            refresh.waiting.discard(member.name)
+            self.tick(now)
+
+    def tick(self, now: Now) -> None:
+        """Respond to the requests that are complete or have timed out."""
+        for nonce, refresh in list(self.refreshes.items()):
+            if not refresh.waiting or now.mono_ms >= refresh.deadline_ms:
+                del self.refreshes[nonce]
+                self._shared.outbox.reply(refresh.handle, self._listing(refresh.own, now))
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """When the next request times out, in monotonic milliseconds."""
+        return min((refresh.deadline_ms for refresh in self.refreshes.values()), default=None)
+
+    def _listing(self, own: _Known, now: Now) -> ReplicaList:
+        shared = self._shared
+        nodes = sorted([own, *self._members(own, now)], key=lambda node: node.name)
+        everything = _union(node.context for node in nodes if node.context is not None)
+        names = {node.replica: node.name for node in nodes}
+        if AGREED in everything.vector:
+            names[AGREED] = AGREED_NAME
+        old_ids = sum(1 for it in everything.vector if it not in names and everything.highest(it))
+        origins = (*names.values(), OLD_IDS) if old_ids else tuple(names.values())
+        counts, checksums = shared.deliveries.counts, shared.replica.state.checksums
+        paths = [it for it in DeliveryPath if it is not DeliveryPath.ETCD or shared.is_strong]
+        return ReplicaList(
+            items=tuple(_row(it, own, everything, names, origins, checksums, now) for it in nodes),
+            origins=origins,
+            old_ids=old_ids,
+            received=tuple((path.value, counts[path]) for path in paths),
+            deliveries=self._deliveries(now),
+            log=retained_log(shared.replica),
+            tombstones=retained_tombstones(shared.replica),
+        )
+
+    def _own(self, now: Now) -> _Known:
+        replica = self._shared.replica
+        context = replica.shown_context().copy()
+        checksum = replica.state.list_checksum()
+        report = ContextReport(context, replica.shown_root(), checksum, now.mono_ms)
+        return _Known(self._shared.settings.name, ALIVE, replica.id, context, report)
+
+    def _members(self, own: _Known, now: Now) -> list[_Known]:
+        """The other nodes, except those that have gone and that nobody waits for."""
+        state = self._shared.replica.state
+        states = self._attendance.states(now)
+        ids = {member.name: member.replica for member in self._attendance.reached()}
+        ids |= {each.name: each.replica for each in self._attendance.unreached(now)}
+        found = []
+        for name, replica in ids.items():
+            if states[name] is not ALIVE and replica in state.metadata.released:
+                continue
+            member = self._shared.members.get(name)
+            report = None if member is None else member.report
+            context = None
+            if report is not None:
+                context = report.context.copy()
+            elif replica in state.roster.durable:  # As relayed by a third node.
+                context = CausalContext(state.roster.durable[replica])
+            # A node has its own events, also those that it announced before it fell silent.
+            head = own.context.highest(replica) if own.context is not None else 0
+            if member is not None and member.state is not ALIVE:
+                head = max(head, member.head)
+            if context is not None and head:
+                context.add_span(replica, 1, head)
+            found.append(_Known(name, states[name], replica, context, report))
+        return found
+
+    def _deliveries(self, now: Now) -> tuple[Delivery, ...]:
+        name_of = self._shared.replica.state.metadata.name_of
+        return tuple(
+            Delivery(
+                name_of(it.origin),
+                it.origin,
+                it.first,
+                it.last,
+                it.path.value,
+                (now.mono_ms - it.mono_ms) / 1000,
+            )
+            for it in self._shared.deliveries.ranges
+        )
+
+
+def _union(contexts: Iterable[CausalContext]) -> CausalContext:
+    union = CausalContext()
+    for context in contexts:
+        union.join(context)
+    return union
+
+
+def _row(
+    node: _Known,
+    own: _Known,
+    everything: CausalContext,
+    names: Mapping[ReplicaId, str],
+    origins: tuple[str, ...],
+    checksums: Checksums,
+    now: Now,
+) -> ReplicaRow:
+    context, report = node.context, node.report
+    if context is None:
+        return ReplicaRow(node.name, node.replica, node.state.value, ReplicaState.UNKNOWN.value)
+    vector: Counter[str] = Counter()
+    missing: Counter[str] = Counter()
+    for replica in everything.vector:
+        origin = names.get(replica, OLD_IDS)
+        vector[origin] += context.upto(replica)
+        for first, last in context.missing(everything, replica):
+            missing[origin] += last - first + 1
+    if missing:
+        state = ReplicaState.BEHIND
+    elif _contradict(report, own.report):
+        state = ReplicaState.DIFFERS
+    else:
+        state = ReplicaState.CURRENT
+    return ReplicaRow(
+        node.name,
+        node.replica,
+        node.state.value,
+        state.value,
+        lacks=missing.total(),
+        age_s=None if report is None else (now.mono_ms - report.mono_ms) / 1000,
+        root=_checksum(report, context, checksums),
+        vector=tuple((origin, vector[origin]) for origin in origins),
+        missing=tuple((origin, missing[origin]) for origin in origins if missing[origin]),
+    )
+
+
+def _checksum(
+    report: ContextReport | None, context: CausalContext, checksums: Checksums
+) -> bytes | None:
+    """The checksum that `digest` would show for this context, if the report has all its parts."""
+    if report is None or report.root is None or report.list_checksum is None:
+        return None
+    is_for_context = report.context == context
+    return checksums.combined(report.root, report.list_checksum) if is_for_context else None
+
+
+def _contradict(one: ContextReport | None, other: ContextReport | None) -> bool:
+    """Whether two nodes have the same events, but another checksum."""
+    if one is None or other is None or one.context != other.context:
+        return False
+    roots = {one.root, other.root} - {None}
+    lists = {one.list_checksum, other.list_checksum} - {None}
+    return len(roots) > 1 or len(lists) > 1

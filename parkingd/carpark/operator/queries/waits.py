@@ -1,0 +1,95 @@
+"""`wait --for`: a long poll that returns when all its conditions hold, or at its deadline."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container
+
+from parkingd.carpark.operator.queries.gate_rows import SERVED, GateRows
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import WaitFor
+from parkingd.protocol.api.conditions import FLAGS
+from parkingd.protocol.api.list_arguments import Condition
+from parkingd.protocol.api.outcomes import ConditionState, PastState, Wait
+from parkingd.protocol.context.node_context import NodeContext
+
+
+class Waits:
+    """The pending `wait` requests of one node."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        gates: GateRows,
+        is_synced: Callable[[], bool],
+        is_ready: Callable[[], bool],
+        past: Callable[[], PastState],
+    ) -> None:
+        self._shared = shared
+        self._gates = gates
+        self._is_synced = is_synced
+        self._is_ready = is_ready
+        self._past = past
+        self.waiting: list[tuple[int, WaitFor, int]] = []
+        """(handle, request, deadline) of each pending request; read only."""
+
+    def add(self, handle: int, command: WaitFor, deadline_ms: int) -> None:
+        """Queue the request until its conditions hold, or until ``deadline_ms`` (monotonic)."""
+        if any(it.key in ("gates", "balanced") for it in command.conditions):
+            self._shared.may_defer_id = False
+        self.waiting.append((handle, command, deadline_ms))
+
+    def expire(self, handles: Container[int], now: Now) -> None:
+        """Let the deadlines of these requests pass now."""
+        self.waiting = [
+            (handle, command, now.mono_ms if handle in handles else deadline_ms)
+            for handle, command, deadline_ms in self.waiting
+        ]
+
+    def check(self, now: Now) -> None:
+        """Respond to the requests whose conditions hold or whose deadline has passed."""
+        for wait in list(self.waiting):
+            handle, command, deadline_ms = wait
+            states = tuple(self._state(c, now) for c in command.conditions)
+            met = all(state.met for state in states)
+            if met or now.mono_ms >= deadline_ms:
+                self.waiting.remove(wait)
+                self._shared.outbox.reply(handle, Wait(met, states))
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """The nearest deadline."""
+        if not self.waiting:
+            return None
+        return min(deadline_ms for _, _, deadline_ms in self.waiting)
+
+    def _state(self, condition: Condition, now: Now) -> ConditionState:
+        if condition.key == "past":
+            past = self._past()
+            return ConditionState(condition.key, past.complete, past.text)
+        if condition.key == "synced":
+            value = int(self._is_synced())
+        elif condition.key == "ready":
+            value = int(self._is_ready())
+        elif condition.key == "balanced":
+            value = int(self._gates.are_balanced(now))
+        elif condition.key == "members":
+            value = 1 + len(self._shared.members.alive())
+        elif condition.key == "gates":
+            rows = self._gates.rows(now)
+            served = sum(1 for row in rows if row.state == SERVED)
+            is_whole = served == len(rows)
+            is_enough = condition.at_least and served >= condition.value
+            met = is_whole and (is_enough or served == condition.value)
+            shown = str(served) if is_whole else f"{served} of {len(rows)}"
+            sign = ">=" if condition.at_least else "="
+            return ConditionState(f"gates{sign}{condition.value}", met, shown)
+        else:
+            assert condition.key == "inside", condition.key
+            replica = self._shared.replica
+            # Until local events are on disk, other nodes cannot know of all cars.
+            waiting = replica.own_seq - replica.durable_seq
+            value = replica.state.inside if not waiting else -1
+        met = value >= condition.value if condition.at_least else value == condition.value
+        if condition.key in FLAGS:
+            return ConditionState(condition.key, met, "true" if value else "false")
+        sign = ">=" if condition.at_least else "="
+        return ConditionState(f"{condition.key}{sign}{condition.value}", met, str(value))

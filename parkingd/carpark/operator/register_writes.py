@@ -1,0 +1,54 @@
+"""Writes the registers of one operator's command, once for each request id."""
+
+from __future__ import annotations
+
+from parkingd.carpark.operator.version_guard import require_level_6
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.core.cars.stays import VERB_SET
+from parkingd.core.events.kinds import Setting
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.api.commands import SetLot
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
+from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.context.node_context import NodeContext
+
+
+def write_registers(
+    shared: NodeContext,
+    command: SetLot,
+    values: tuple[tuple[str, int | str], ...],
+    changes: tuple[SettingChange, ...],
+    current: int | str | None,
+    now: Now,
+    *,
+    needs_level_6: bool = False,
+) -> Change | Failure:
+    """Write these (key, value) pairs, unless the request is a retry.
+
+    ``changes``: the same pairs as people read them. ``current``: the value that the first register
+    must have, or None for any. ``needs_level_6``: whether version 0.5.0 would misread the values.
+    """
+    first = changes[0]
+    first_key, _ = values[0]
+    effect = repeated(shared.replica.state, command.request, VERB_SET, first_key.upper())
+    if isinstance(effect, Failure):
+        return effect
+    if effect is not None:
+        return Change((), (), (WARNING_REPEATED,), f"{first.key} is {first.old}")
+    if current is not None and first.old != current:
+        return Failure(
+            ErrorCode.NOT_CURRENT,
+            f"{first.key} is {first.old}, not {current}: nothing was changed",
+            "look at it with `parkingd-ctl settings`, then decide again",
+        )
+    if needs_level_6 and (refusal := require_level_6(shared, now)):
+        return refusal
+    created: list[Dot] = []
+    for (key, new), change in zip(values, changes, strict=True):
+        estimating.before_setting(shared, key, new, now)
+        # Only the first event carries the request id: one request has one effect.
+        body = Setting(key, new, None if created else command.request, command.reason, change.old)
+        event = shared.replica.mint(body, shared.event_time_ms(now))
+        created.append((event.origin, event.seq))
+    what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
+    return Change((), tuple(created), (), what, changes)

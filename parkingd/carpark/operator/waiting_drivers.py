@@ -1,0 +1,58 @@
+"""What an attendant does about a denied driver. See `context.gate_cars` for who waits."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from parkingd.carpark.access.actions import record_action
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.registers import dismissal_key
+from parkingd.core.remarks import Coded
+from parkingd.core.time.ids import Dot, Now
+from parkingd.protocol.api.commands import AtGate, DismissDriver, PulseGate
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure
+from parkingd.protocol.context.node_context import NodeContext
+
+
+def refusal_of_click(shared: NodeContext, command: AtGate, now: Now) -> Failure | None:
+    """Refuse a command that names a waiting car, if that car is no longer the one at the gate."""
+    if command.waiting is None:
+        return None
+    if command.request and shared.replica.state.stays.request_effect(command.request):
+        return None  # A retry gets the response of the first attempt.
+    cars = shared.journal.gate_cars()
+    now_ms = shared.clock.cluster_time_ms(now)
+    if not cars.is_replaced(command.gate, command.waiting, command.denied_ms or 0, now_ms):
+        return None
+    reason = f"{command.waiting} no longer waits at gate {command.gate}: nothing was done"
+    hint = "look at the gate, then decide again"
+    return Failure(ErrorCode.NOT_CURRENT, Coded(reason, "other_car"), hint)
+
+
+def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Change:
+    """Record that the driver has left, and who says so."""
+    gate = f"gate {command.gate}"
+    warnings: tuple[str, ...] = ()
+    created = end_wait(shared, command, command.request, now)
+    if not created:
+        # The office may show a denial from before this node's start.
+        until_now = replace(command, denied_ms=shared.clock.cluster_time_ms(now))
+        created = end_wait(shared, until_now, command.request, now)
+        warnings = (Coded(f"this node knows of no driver at {gate}", "nobody_waits"),)
+    record_action(shared, "dismiss", command.by, now, gate, command.reason)
+    return Change((), created, warnings, f"{gate}: nobody waits now")
+
+
+def end_wait(
+    shared: NodeContext, command: DismissDriver | PulseGate, request: bytes | None, now: Now
+) -> tuple[Dot, ...]:
+    """End the wait of the driver whom the command names, or else of the one at its gate."""
+    denial = shared.journal.gate_cars().waiting(command.gate, shared.clock.cluster_time_ms(now))
+    denied_ms = command.denied_ms or 0
+    if denial is not None and command.waiting in (None, denial.plate):
+        denied_ms = max(denied_ms, denial.at_ms)  # The same car may have been denied again.
+    if not denied_ms:
+        return ()
+    body = Setting(dismissal_key(command.gate), str(denied_ms), request)
+    event = shared.replica.mint(body, shared.event_time_ms(now))
+    return ((event.origin, event.seq),)

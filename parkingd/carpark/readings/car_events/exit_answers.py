@@ -1,0 +1,43 @@
+"""The responses that describe an exit which is already recorded."""
+
+from __future__ import annotations
+
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
+from parkingd.core.events.kinds import (
+    MATCHED_CONFLICT,
+    MATCHED_EXACT,
+    MATCHED_NONE,
+)
+from parkingd.core.events.records import (
+    Mark,
+    RequestEffect,
+)
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import (
+    Dot,
+)
+from parkingd.protocol.api.outcomes import (
+    Exit,
+)
+
+MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}
+
+
+def exit_of_mark(mark: Mark, dot: Dot, warnings: tuple[str, ...]) -> Exit:
+    """The response to a further reading of this exit."""
+    _, _, time, plate, gate, _, _, matched, since = mark
+    stay_s = stay_seconds(hybrid.physical_ms(time), since)
+    return Exit(plate, gate, MATCHED_WORDS[matched], stay_s, dot, warnings)
+
+
+def replayed_exit(effect: RequestEffect, plate: str, gate: int) -> Exit:
+    """The response to a retried exit."""
+    time, _, _, origin, seq, known_gate, matched, since = effect
+    stay_s = stay_seconds(hybrid.physical_ms(time), since)
+    words = MATCHED_WORDS[matched]
+    return Exit(plate, known_gate or gate, words, stay_s, (origin, seq), (WARNING_REPEATED,))
+
+
+def stay_seconds(end_ms: int, since_ms: int | None) -> float | None:
+    """The duration of a stay; None if its beginning is not known."""
+    return None if since_ms is None else max(0, end_ms - since_ms) / 1000

@@ -1,0 +1,269 @@
+"""Finds and withdraws the entries and exits that a passage has recorded.
+
+A *passage* is one car at one gate, however many messages report it. A *leg* is one entry or exit of
+a passage.
+
+A leg is withdrawn by a removal whose request id is derived from that of the leg, so several nodes
+may withdraw it at once. If the leg had ended a stay, that stay is restored, also under a derived
+request id. Older versions apply all of these events as they are.
+"""
+
+from __future__ import annotations
+
+from hashlib import blake2b
+from typing import Final, NamedTuple
+
+from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
+from parkingd.core.cars.rights import ticket_group
+from parkingd.core.cars.stays import (
+    VERB_EXIT,
+    VERB_REREAD,
+    Stays,
+    is_imported,
+    is_read_again,
+    stay_since_ms,
+)
+from parkingd.core.events.kinds import (
+    FLAG_IMPORTED,
+    FLAG_REREAD,
+    MATCHED_NONE,
+    Correction,
+    Enter,
+    Event,
+    with_group,
+)
+from parkingd.core.events.records import (
+    CAUSES,
+    EFFECT_GATE,
+    EFFECT_TIME,
+    EXTRA_FIELDS,
+    GATE,
+    MATCHED,
+    PLATE,
+    REQUEST,
+    SINCE,
+    STAY_FIELDS,
+    Mark,
+    Stay,
+    dot_of,
+    effect_dot,
+    is_of_removal,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values import removals
+from parkingd.protocol.values.limits import COVERS_MAX
+
+_LATER_LEG: Final = b"\xffleg"
+"""The id of each leg but the first is a hash of the passage id, this tag, and a one-byte number."""
+
+
+class Leg(NamedTuple):
+    """One entry or exit of a passage (one car at one gate), as its request id has recorded it."""
+
+    id: bytes
+    plate: str
+    time: HybridTime
+    dot: Dot
+    """The event that represents the leg."""
+    record: Stay | Mark | None = None
+    """The stay or mark of the leg; None if the car has passed a gate again since, or the record was
+    removed."""
+    is_second_reading: bool = False
+    """Another request has made the record."""
+
+    @property
+    def stay(self) -> Stay | None:
+        """The recorded stay, if this is an entry."""
+        record = self.record
+        return record if record is not None and len(record) == STAY_FIELDS else None
+
+
+def derived_id(request: bytes, purpose: str) -> bytes:
+    """A request id that every node derives from this one. ``purpose``: at most 16 letters."""
+    return blake2b(request, digest_size=REQUEST_ID_BYTES, person=purpose.encode()).digest()
+
+
+def is_later_leg(request: bytes) -> bool:
+    """Whether this is the request id of an entry or exit that is not the first of its passage (one
+    car at one gate)."""
+    return request.endswith(_LATER_LEG, 0, -1)
+
+
+def next_leg_id(request: bytes) -> bytes:
+    """The request id of the next entry or exit in the same passage (one car at one gate)."""
+    if is_later_leg(request):
+        return request[:-1] + bytes([(request[-1] + 1) % 256])
+    return derived_id(request, "leg")[len(_LATER_LEG) + 1 :] + _LATER_LEG + b"\0"
+
+
+def withdrawal_id(request: bytes) -> bytes:
+    """The request id under which the entry or exit of this request is withdrawn."""
+    return derived_id(request, "withdrawn")
+
+
+def ending_id(request: bytes) -> bytes:
+    """The request id that cancels the entry or exit of ``request`` in advance, because the car has
+    backed out of the gate."""
+    return derived_id(request, "ended")
+
+
+def is_withdrawn(stays: Stays, record: Stay | Mark) -> bool:
+    """Whether a node has withdrawn this entry or exit."""
+    request = id_of(record)
+    return withdrawal_id(request) in stays.requests or ending_id(request) in stays.requests
+
+
+def id_of(record: Stay | Mark) -> bytes:
+    """The id of the request that made this stay or exit mark, or else its own dot."""
+    return record[REQUEST] or dot_cause(dot_of(record))
+
+
+def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
+    """The entry or exit that this request has recorded at this gate; None if it has had no
+    effect."""
+    effect = stays.request_effect(request)
+    if effect is None:
+        return None
+    time, verb, plate, *_ = effect
+    for stay in stays.stays_of_cause(request):
+        if stay in stays.visible(stay[PLATE]):
+            return Leg(request, stay[PLATE], time_of(stay), dot_of(stay), stay)
+    is_reread = verb == VERB_REREAD
+    record = latest_record(stays, plate)
+    if record is None or record[GATE] != (effect[EFFECT_GATE] or gate):
+        is_same = False
+    elif len(record) == STAY_FIELDS:  # A second reading may have restamped the stay.
+        is_entry = stays.is_ended_or_corrected(request) if is_reread else verb != VERB_EXIT
+        is_earlier = is_reread and time_of(record) <= time
+        is_same = is_entry and not is_imported(record) and (is_earlier or is_read_again(record))
+        is_same = is_same and stays.latest_mark_time(plate) < time
+    else:
+        is_exit = is_reread and not stays.is_ended_or_corrected(request)
+        is_earlier = time_of(record) <= time or removals.is_exit_recorded_again(record, effect)
+        is_same = record[REQUEST] == request or (is_exit and is_earlier)
+    if record is None or not is_same:
+        return Leg(request, plate, time, effect_dot(effect))
+    return Leg(request, plate, time_of(record), dot_of(record), record, is_reread)
+
+
+def latest_record(stays: Stays, plate: str) -> Stay | Mark | None:
+    """The stay of this car if it is inside, or else the mark (tombstone) of its last exit."""
+    if inside := stays.visible(plate):
+        return max(inside, key=time_of)
+    marks = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
+    return max((it for it in marks if not is_withdrawn(stays, it)), key=time_of, default=None)
+
+
+def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
+    """Take this entry or exit back. The withdrawal has the same time as the entry or exit, so that
+    both fall into the same period of a report."""
+    replica, stays = shared.replica, shared.replica.state.stays
+    plate = record[PLATE]
+    request = id_of(record)
+    time = time_of(record)
+    # Another node may have recorded the leg too, even as an entry in place of this exit.
+    causes: tuple[bytes, ...] = (request,)
+    if len(record) == STAY_FIELDS:
+        copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == request)
+        replaced = _replaced_by(stays, record)
+        body = removals.entry_withdrawal(record, withdrawal_id(request), open_dots(copies), causes)
+        event = replica.mint_at(body, time)
+        _restore(shared, plate, replaced, time)
+        return event
+    marks: tuple[Dot, ...] = ()
+    if not record[CAUSES]:  # Otherwise the mark must go on hiding what it has closed.
+        marks = tuple(dot_of(it) for it in stays.marks_of(plate) if id_of(it) == request)
+    elif replica.state.metadata.is_likely:  # The count ignores a mark whose dot is closed.
+        causes += (dot_cause(dot_of(record)),)
+    body = removals.exit_withdrawal(record, withdrawal_id(request), marks[:COVERS_MAX], causes)
+    event = replica.mint_at(body, time)
+    if record[MATCHED] == MATCHED_NONE:
+        replica.mint(removals.settlement(plate, request), shared.event_time_ms(now))
+    elif (since_ms := record[SINCE]) is not None:
+        ended = next(map(stays.request_effect, record[CAUSES]), None)
+        gate = record[GATE] if ended is None else ended[EFFECT_GATE]
+        _restore(shared, plate, _Ended(request, gate, since_ms), time + 1)
+    return event
+
+
+def mint_correction(
+    shared: NodeContext, stay: Stay, plate: str, text: str, request: bytes | None, now: Now
+) -> Event:
+    """Give this stay another plate. ``text``: that plate as it was given."""
+    stays = shared.replica.state.stays
+    physical = shared.event_time_ms(now)
+    _, _, time, old, gate, _, extra = stay
+    group = ticket_group(shared.replica.state.plate_list, plate, stay_since_ms(stay))
+    body = Correction(
+        old,
+        open_dots(stays.stays_of(old)),
+        plate,
+        gate,
+        stay_cause(stay),
+        request,
+        stay_since_ms(stay),
+        text if text != plate else None,
+        later=with_group(() if extra is None else extra[EXTRA_FIELDS:], group),
+    )
+    # The new stay must outrank what another node has corrected to a third plate.
+    if any(it[PLATE] != old for it in stays.stays_of_cause(body.cause)):
+        time += 1
+    event = shared.replica.mint_at(body._replace(made=physical), time)
+    shared.clock_offsets.note_inherited((event.origin, event.seq), (dot_of(stay),))
+    return event
+
+
+def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now: Now) -> Event:
+    """Correct an entry as if it had been read right. An earlier stay of the new plate ends, and an
+    earlier stay of the misread plate, which the entry had replaced, is restored."""
+    stays = shared.replica.state.stays
+    replaced = _replaced_by(stays, stay)
+    earlier = tuple(it for it in stays.visible(plate) if stay_cause(it) != stay_cause(stay))
+    closing = removals.closing(
+        plate, causes_for_missed_exit(shared.replica.state, earlier), open_dots(earlier)
+    )
+    event = mint_correction(shared, stay, plate, text, None, now)
+    if earlier:
+        shared.replica.mint(closing, shared.event_time_ms(now))
+    _restore(shared, stay[PLATE], replaced, time_of(stay))
+    return event
+
+
+class _Ended(NamedTuple):
+    """A stay that is to be restored."""
+
+    request: bytes
+    gate: int
+    since_ms: int
+
+
+def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
+    """The earlier stay that this one has replaced. A second reading of the same entry does not
+    count as a replacement."""
+    entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
+    left = stays.latest_mark_time(stay[PLATE])
+    candidates = []
+    for mark in stays.marks_of(stay[PLATE]):
+        if not is_of_removal(mark) or removals.replacing_entry(mark) not in entries:
+            continue
+        for cause in mark[CAUSES]:
+            effect = stays.request_effect(cause)
+            if effect and effect[EFFECT_GATE] and left < effect[EFFECT_TIME] < time_of(stay):
+                since_ms = physical_ms(effect[EFFECT_TIME])
+                candidates.append(_Ended(cause, effect[EFFECT_GATE], since_ms))
+    return max(candidates, key=lambda it: it.since_ms, default=None)
+
+
+def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTime) -> None:
+    """Put a car inside again, because the event that ended its stay is taken back. The new stay
+    shows the original time of entry, and not the time of the new event."""
+    if ended is not None:
+        cause = derived_id(ended.request, "restored")
+        flags = FLAG_IMPORTED | FLAG_REREAD
+        later = with_group((), ticket_group(shared.replica.state.plate_list, plate, ended.since_ms))
+        body = Enter(plate, ended.gate, cause, (), None, ended.since_ms, flags, later)
+        shared.replica.mint_at(body, at)

@@ -1,0 +1,226 @@
+"""The model of a passage: what a message means, given the earlier messages about its car.
+
+A *passage* is one car at one gate, however many messages report it. `track`, `enter`, `exit` and
+`back_out` all ask `place`. See docs/internals/cars.md#passages.
+
+A passage has no storage of its own. It is a chain of remembered requests with derived ids, so it is
+on every disk and in snapshots, and nodes that get the same message at once record the same request:
+
+  - Each *leg* is an ordinary entry or exit. The first has the id of the passage, as version 0.2.0
+    records it. Another direction withdraws the last leg and begins the next.
+  - Backing out withdraws the last leg and *ends* the next, which another node may have begun.
+  - The id of each message is remembered, and each revision that is greater than the last.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import Enum, auto
+from functools import partial
+from typing import Final, NamedTuple
+
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.legs import (
+    Leg,
+    derived_id,
+    ending_id,
+    id_of,
+    leg_of,
+    next_leg_id,
+    withdrawal_id,
+)
+from parkingd.core.cars.stays import VERB_REREAD, Stays
+from parkingd.core.events.records import CAUSES, EFFECT_PLATE, EFFECT_TIME, effect_dot
+from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
+from parkingd.core.plates.similarity import plate_distance
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_PASSAGE_ENDED,
+    WARNING_READ_AGAIN,
+    WARNING_SUPERSEDED,
+)
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values import removals
+from parkingd.protocol.wire.messages import Passage
+
+PASSAGE_MS: Final = 120_000
+"""After this time an id may name another car, because cameras restart their counters. If halved, a
+car that queues at the barrier is not corrected. If doubled, more cars with a reused id are lost."""
+
+CHAIN_MAX: Final = 256
+"""The most legs, and the most revisions, that are remembered of one passage."""
+
+
+class Message(NamedTuple):
+    """One message of a passage."""
+
+    passage: Passage
+    request: bytes | None
+    plate: str | None
+    """The plate key; None: unreadable."""
+    gate: int
+    is_entry: bool | None
+    """Whether the car enters or leaves; None if it has backed out."""
+    read_ms: int
+    """The wall time of the reading."""
+
+
+class Step(Enum):
+    """What a message does to the recorded entry or exit of its car."""
+
+    RECORD = auto()
+    """The message begins a leg, as a reading without a passage would."""
+    KEEP = auto()
+    """The message changes nothing."""
+    CORRECT = auto()
+    """The message gives the entry another plate."""
+    WITHDRAW = auto()
+    """The message takes the last leg back. Unless the car has backed out, it is then placed
+    again."""
+
+
+class Placed(NamedTuple):
+    """A message about a car at a gate, and what it does given the earlier messages about that
+    car."""
+
+    message: Message
+    step: Step
+    next_id: bytes
+    """The request id of the next leg."""
+    leg: Leg | None = None
+    """The last leg. With `Step.RECORD`: the withdrawn leg that the new one replaces, if any."""
+    warning: str = WARNING_READ_AGAIN
+    """With `Step.KEEP`: why nothing changes."""
+
+
+def place(shared: NodeContext, message: Message) -> Placed | Failure:
+    """Decide what this message does. Fails if its request id was used for another request."""
+    state = shared.replica.state
+    stays, passage = state.stays, message.passage
+    ids, next_id = _chain(passage.id, next_leg_id, lambda it: _is_begun(stays, it))
+    retried = repeated(state, _own_id(message), VERB_REREAD, message.plate or UNREADABLE)
+    if isinstance(retried, Failure):
+        return retried
+    if not ids:
+        return Placed(message, Step.RECORD, next_id)
+    ended = _noted(stays, ids[-1], ending_id(ids[-1]))
+    withdrawn = _noted(stays, ids[-1], withdrawal_id(ids[-1]))
+    leg = ended or withdrawn or leg_of(stays, ids[-1], message.gate)
+    assert leg is not None
+    keep = Placed(message, Step.KEEP, next_id, leg)
+    if retried is not None:
+        return keep._replace(warning=WARNING_REPEATED)
+    if _is_other_car(stays, leg, message):
+        return Placed(message, Step.RECORD, next_id)
+    last, _ = _last_revision(stays, passage)
+    lead = 0 if last is None or passage.revision is None else passage.revision - last
+    if lead < 0:
+        return keep._replace(warning=WARNING_SUPERSEDED)
+    if ended and lead:  # The car has come forward again.
+        return Placed(message, Step.RECORD, next_id)
+    if withdrawn and not ended:
+        return keep._replace(step=Step.RECORD)
+    if leg.record is None:
+        return keep._replace(warning=WARNING_PASSAGE_ENDED)
+    return keep._replace(step=_change(leg, message))
+
+
+def _change(leg: Leg, message: Message) -> Step:
+    """What a message that is not outdated does to an entry or exit (``leg``) that is still
+    recorded."""
+    if message.is_entry != (leg.stay is not None):
+        return Step.WITHDRAW
+    if message.plate is None or may_be_same_car(message.plate, leg.plate):
+        return Step.KEEP
+    return Step.CORRECT if message.is_entry else Step.WITHDRAW
+
+
+def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
+    """Whether the message is about another car, or another visit, than the recorded entry or exit
+    ``leg``."""
+    plate = message.plate
+    is_unlike = (
+        plate is not None
+        and not may_be_same_car(plate, leg.plate)
+        and plate_distance(plate, leg.plate) is None
+        and not any(leg.id in mark[CAUSES] for mark in stays.marks_of(plate))
+    )
+    if abs(message.read_ms - physical_ms(leg.time)) < PASSAGE_MS:
+        # A reading that was taken for the car before it turns out to be a car of its own.
+        return is_unlike and leg.is_second_reading and not is_unreadable(leg.plate)
+    if leg.record is None or message.is_entry is None:
+        return is_unlike
+    return is_unlike or message.is_entry != (leg.stay is not None)
+
+
+def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
+    """Remember the id and the revision of a message that has been handled."""
+    if placed.warning == WARNING_REPEATED:
+        return
+    message, stays = placed.message, shared.replica.state.stays
+    plate = message.plate or UNREADABLE
+    revision = message.passage.revision
+    own_id = _own_id(message)
+    notes = [] if own_id is None else [removals.remembered_id(plate, own_id)]
+    if revision is not None and placed.warning != WARNING_SUPERSEDED:
+        last, next_id = _last_revision(stays, message.passage)
+        if revision != last and next_id not in stays.requests:
+            notes.append(removals.remembered_revision(revision, next_id))
+    if placed.step is Step.CORRECT and placed.leg is not None:
+        stay = placed.leg.record
+        if stay is not None and id_of(stay) != placed.leg.id:  # Only its plate leads to the stay.
+            notes.append(removals.second_entry_reading(plate, placed.next_id))
+    for note in notes:
+        shared.replica.mint(note, shared.event_time_ms(now))
+
+
+def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
+    """Record that this entry or exit (``leg``) is withdrawn, if its stay or exit mark came from
+    another request. The withdrawal itself names only that other request."""
+    if leg.record is not None and id_of(leg.record) != leg.id:
+        shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)
+
+
+def note_backed_out(shared: NodeContext, placed: Placed, now: Now) -> None:
+    """End the passage, so that a delayed message does not record the car again."""
+    plate = placed.leg.plate if placed.leg else placed.message.plate or UNREADABLE
+    ending = removals.advance_withdrawal(plate, ending_id(placed.next_id), placed.next_id)
+    shared.replica.mint(ending, shared.event_time_ms(now))
+
+
+def _own_id(message: Message) -> bytes | None:
+    return None if message.request == message.passage.id else message.request
+
+
+def _is_begun(stays: Stays, leg_id: bytes) -> bool:
+    return stays.request_effect(leg_id) is not None or ending_id(leg_id) in stays.requests
+
+
+def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
+    """The entry or exit ``leg_id``, with the plate and time that are stored under the request id
+    ``note``; None if that id is not recorded."""
+    effect = stays.requests.get(note)
+    if effect is None:
+        return None
+    return Leg(leg_id, effect[EFFECT_PLATE], effect[EFFECT_TIME], effect_dot(effect))
+
+
+def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:
+    """The revision of the last message that counted, and the id for the next one."""
+    following = partial(derived_id, purpose="revision")
+    ids, next_id = _chain(following(passage.id), following, stays.requests.__contains__)
+    revision = removals.revision_of(stays.requests[ids[-1]]) if ids else None
+    return revision, next_id
+
+
+def _chain(
+    first: bytes, following: Callable[[bytes], bytes], is_used: Callable[[bytes], bool]
+) -> tuple[list[bytes], bytes]:
+    """The used ids of a chain in which each id is derived from the one before, and the next id."""
+    used: list[bytes] = []
+    while len(used) < CHAIN_MAX and is_used(first):
+        used.append(first)
+        first = following(first)
+    return used, first

@@ -1,0 +1,244 @@
+"""The commands by which an operator repairs the list of cars inside: corrections and removals."""
+
+from __future__ import annotations
+
+from parkingd.carpark.readings.car_events import hand_counts
+from parkingd.carpark.readings.car_events.entries import (
+    causes_for_missed_exit,
+    mint_exit,
+    open_dots,
+    requests_of,
+)
+from parkingd.carpark.readings.car_events.exit_answers import (
+    MATCHED_WORDS,
+    replayed_exit,
+    stay_seconds,
+)
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.legs import mint_correction
+from parkingd.carpark.readings.car_events.plate_keys import key_of
+from parkingd.carpark.readings.imports import NOT_A_PLATE
+from parkingd.core.cars.stays import (
+    VERB_CORRECT,
+    VERB_ENTER,
+    VERB_EXIT,
+    VERB_IMPORT,
+    VERB_REMOVE,
+    VERB_TRACK,
+    Stays,
+    stay_since_ms,
+)
+from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
+from parkingd.core.events.kinds import (
+    MATCHED_NONE,
+)
+from parkingd.core.events.records import (
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    GATE,
+    PLATE,
+    Stay,
+    dot_of,
+    effect_dot,
+    stay_cause,
+    time_of,
+)
+from parkingd.core.time import hybrid
+from parkingd.core.time.ids import (
+    DOT_ORIGIN,
+    DOT_SEQ,
+    Dot,
+    Now,
+    replica_hex,
+)
+from parkingd.protocol.api.commands import (
+    Correct,
+    CorrectToExit,
+    Remove,
+)
+from parkingd.protocol.api.outcomes import (
+    Change,
+    ErrorCode,
+    Exit,
+    Failure,
+    Outcome,
+)
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_LEFT_LATER,
+    WARNING_UNMATCHED,
+)
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values import removals
+
+
+class CarRepairs:
+    """Corrects and removes stays."""
+
+    def __init__(self, shared: NodeContext) -> None:
+        self._shared = shared
+
+    def perform(self, command: Correct | CorrectToExit | Remove, now: Now) -> Outcome:
+        """Validate a correction or a removal, and create its events. The caller sends the returned
+        response once the events are on disk."""
+        match command:
+            case Correct():
+                return self._correct(command, now)
+            case CorrectToExit():
+                return self._correct_to_exit(command, now)
+            case Remove():
+                return self._remove(command, now)
+
+    def _correct(self, command: Correct, now: Now) -> Outcome:
+        old, new = (key_of(self._shared, it) for it in (command.old_plate, command.new_plate))
+        if old is None or new is None:
+            return invalid_plate(command.old_plate if old is None else command.new_plate)
+        effect = repeated(self._shared.replica.state, command.request, VERB_CORRECT, new)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            what = f"{old} is now {new}"
+            return Change((), (effect_dot(effect),), (WARNING_REPEATED,), what)
+        if old == new:
+            return Failure(ErrorCode.USAGE, f"{old} and {new} are the same plate")
+        stays = self._shared.replica.state.stays
+        inside = stays.visible(old)
+        if not inside:
+            return not_inside(old)
+        if len(inside) > 1:
+            hint = "resolve that first: `exit`, or `remove` with the --dot of the wrong stay"
+            return Failure(ErrorCode.IN_CONFLICT, f"{old} is inside more than once", hint)
+        if stays.visible(new):
+            hint = f"if the car is the same, `remove {old}` drops the misread one"
+            return Failure(ErrorCode.ALREADY_INSIDE, f"{new} is already inside", hint)
+        (stay,) = inside
+        closed = open_dots(stays.stays_of(old))
+        event = mint_correction(self._shared, stay, new, command.new_plate, command.request, now)
+        left_later = hybrid.physical_ms(stays.latest_mark_time(new)) > stay_since_ms(stay)
+        warnings = (WARNING_LEFT_LATER,) if left_later else ()
+        return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
+
+    def _correct_to_exit(self, command: CorrectToExit, now: Now) -> Outcome:
+        """Turn the car's last entry into an exit: the camera read the car on its way out."""
+        plate = key_of(self._shared, command.plate)
+        if plate is None:
+            return invalid_plate(command.plate)
+        effect = repeated(self._shared.replica.state, command.request, VERB_EXIT, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return replayed_exit(effect, plate, 0)
+        stays = self._shared.replica.state.stays
+        inside = stays.visible(plate)
+        if not inside:
+            return not_inside(plate)
+        misread = max(inside, key=time_of)
+        event, body = mint_exit(
+            self._shared.replica,
+            plate,
+            plate,
+            misread[GATE],
+            command.request,
+            physical_ms=self._shared.event_time_ms(now),
+            at=time_of(misread),
+            since_ms=_previous_entry_ms(stays, misread),
+            misread=misread,
+        )
+        warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
+        stay_s = stay_seconds(hybrid.physical_ms(event.time), body.since)
+        dot = (event.origin, event.seq)
+        return Exit(plate, misread[GATE], MATCHED_WORDS[body.matched], stay_s, dot, warnings)
+
+    def _remove(self, command: Remove, now: Now) -> Outcome:
+        plate = key_of(self._shared, command.plate)
+        if plate is None:
+            return invalid_plate(command.plate)
+        effect = repeated(self._shared.replica.state, command.request, VERB_REMOVE, plate)
+        if isinstance(effect, Failure):
+            return effect
+        if effect is not None:
+            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed")
+        if command.exit is not None:
+            return self._settle(plate, command.exit, command.reason, now)
+        stays = self._shared.replica.state.stays
+        known = stays.stays_of(plate)
+        if command.dot is not None:
+            causes = [stay_cause(stay) for stay in known if dot_of(stay) == command.dot]
+            known = tuple(stay for stay in known if stay_cause(stay) in causes)
+        dots = open_dots(known)
+        if not stays.visible(plate) or not dots:
+            return not_inside(plate, command.dot if stays.visible(plate) else None)
+        requests = causes_for_missed_exit(self._shared.replica.state, known)
+        body = removals.by_operator(plate, command.request, dots, requests, command.reason)
+        if len(known) == len(stays.stays_of(plate)):
+            hand_counts.note_already_left(self._shared, stays.visible(plate), now)
+        self._shared.replica.mint(body, self._shared.event_time_ms(now))
+        return Change(dots, (), (), f"{plate} was removed")
+
+    def _settle(self, plate: str, dot: Dot, reason: str, now: Now) -> Outcome:
+        """Settle an unmatched exit: remove the stay that its car had under ``plate``.
+
+        A car that entered under this plate after the exit is not affected.
+        """
+        stays = self._shared.replica.state.stays
+        unmatched = find_unmatched(stays.requests, dot)
+        if unmatched is None:
+            shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
+            hint = "`parkingd-ctl unmatched` lists the unmatched exits"
+            return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
+        request, (time, _, left_as, *_) = unmatched
+        effect = stays.request_effect(settling_request(request))
+        if effect is not None:
+            settled_as = effect[EFFECT_PLATE]
+            if settled_as != plate:
+                reason = f"that exit is already settled: its car was recorded as {settled_as}"
+                return Failure(ErrorCode.EXIT_SETTLED, reason)
+            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed: it left as {left_as}")
+        inside = [s for s in stays.visible(plate) if may_have_been(s, time)]
+        if not inside:
+            return not_inside(plate)
+        causes = [stay_cause(stay) for stay in inside]
+        known = tuple(s for s in stays.stays_of(plate) if stay_cause(s) in causes)
+        dots = open_dots(known)
+        body = removals.settlement(plate, request, dots, requests_of(stays, known), reason)
+        self._shared.replica.mint(body, self._shared.event_time_ms(now))
+        if self._shared.replica.state.metadata.is_likely:
+            note = removals.visit_note(left_as, known)
+            self._shared.replica.mint(note, self._shared.event_time_ms(now))
+        hand_counts.note_settled(self._shared, request, now)
+        return Change(dots, (), (), f"{plate} was removed: it left as {left_as}")
+
+
+def _previous_entry_ms(stays: Stays, stay: Stay) -> int | None:
+    """The wall time in milliseconds of the earlier entry that this stay replaced; None if no
+    request of the last day shows one."""
+    left = max(
+        [time_of(m) for m in stays.marks_of(stay[PLATE]) if time_of(m) < time_of(stay)], default=0
+    )
+    came = [
+        effect[EFFECT_TIME]
+        for effect in stays.requests.values()
+        if effect[EFFECT_PLATE] == stay[PLATE]
+        and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
+        and left < effect[EFFECT_TIME] < time_of(stay)
+    ]
+    return hybrid.physical_ms(max(came)) if came else None
+
+
+def invalid_plate(text: str) -> Failure:
+    """The failure for a text that cannot be normalised to a plate."""
+    shown = repr(text) if text.isprintable() else ascii(text[:32])
+    if len(text) > 32:
+        shown = f"{text[:32]!a}..."
+    hint = "give the plate as typed or read, such as 'KA 12 AB 3456'"
+    return Failure(ErrorCode.INVALID_PLATE, f"{shown} is {NOT_A_PLATE}", hint)
+
+
+def not_inside(plate: str, dot: Dot | None = None) -> Failure:
+    """The failure for a plate that is not inside, or that has no stay with this ``dot``."""
+    if dot is not None:
+        reason = f"{plate} is inside, but has no stay {replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
+        hint = f"`parkingd-ctl where {plate}` lists its stays"
+        return Failure(ErrorCode.NOT_INSIDE, reason, hint)
+    hint = "`parkingd-ctl vehicles` lists the cars that are inside"
+    return Failure(ErrorCode.NOT_INSIDE, f"{plate} is not inside", hint)

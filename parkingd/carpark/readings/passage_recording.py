@@ -1,0 +1,194 @@
+"""Performs `track`, `exit` and `back_out` by the model of `car_events.passages`."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from parkingd.carpark.readings.car_events import legs, passages
+from parkingd.carpark.readings.car_events.exit_answers import exit_of_mark
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.near_matches import (
+    completed_key,
+    counted_key,
+    likeness_warnings,
+    near_match_warnings,
+)
+from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
+from parkingd.carpark.readings.car_events.plate_keys import readable_key
+from parkingd.carpark.readings.recording import (
+    Recording,
+    backdating_ms,
+)
+from parkingd.carpark.readings.waiting_cars import WaitingCars
+from parkingd.core.cars.stays import VERB_REREAD, stay_since_ms
+from parkingd.core.events.records import GATE, STAY_FIELDS, Mark, Stay, dot_of, time_of
+from parkingd.core.plates.normalization import UNREADABLE, is_unreadable
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import BackOut, Reading, RecordExit, Track
+from parkingd.protocol.api.outcomes import Change, Entry, Exit, Failure, Outcome
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_NOTHING_RECORDED,
+    WARNING_READ_AGAIN,
+    WARNING_SUPERSEDED,
+)
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values import removals
+
+_NOT_NEW: Final = frozenset({WARNING_READ_AGAIN, WARNING_REPEATED, WARNING_SUPERSEDED})
+
+
+class PassageRecording:
+    """Records the messages about cars that need no admission."""
+
+    def __init__(
+        self, shared: NodeContext, recording: Recording, waiting_cars: WaitingCars
+    ) -> None:
+        self._shared = shared
+        self._recording = recording
+        self._waiting_cars = waiting_cars
+
+    def perform(self, command: Reading, now: Now) -> Outcome | None:
+        """Record a reading, and return its response. None means that the events so far are not
+        committed yet, and the command must be performed again when the etcd quorum has confirmed
+        them."""
+        outcome = self._perform(command, now)
+        shared = self._shared
+        if not isinstance(outcome, Entry | Exit):
+            return outcome
+        warnings, text, key = outcome.warnings, command.plate, outcome.plate
+        is_new = WARNING_CORRECTED in warnings or _NOT_NEW.isdisjoint(warnings)
+        warnings += near_match_warnings(shared.replica.state, text, key, command.request)
+        warnings += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
+        return outcome if warnings == outcome.warnings else replace(outcome, warnings=warnings)
+
+    def _perform(self, command: Reading, now: Now) -> Outcome | None:
+        if isinstance(command, BackOut):
+            return self._back_out(command, now)
+        placed = self._place(command, now)
+        if placed is None:
+            return self._recording.perform(command, now)
+        if isinstance(placed, Failure):
+            return placed
+        if placed.step is Step.WITHDRAW:
+            self._waiting_cars.withdraw_leg(placed, now)
+            return self._perform(command, now) if self._shared.replica.drafts is None else None
+        if placed.step is Step.RECORD:
+            outcome = self._record(command, placed, now)
+        elif placed.step is Step.CORRECT:
+            outcome = self._correct(command, placed, now)
+        else:
+            outcome = self._unchanged(command, placed)
+        if not isinstance(outcome, Failure):
+            passages.note_message(self._shared, placed, now)
+        return outcome
+
+    def _place(self, command: Reading, now: Now) -> Placed | Failure | None:
+        if command.passage is None:
+            return None
+        is_entry = None if isinstance(command, BackOut) else isinstance(command, Track)
+        plate = self._key(command)
+        read_ms = self._read_ms(command, now)
+        message = Message(command.passage, command.request, plate, command.gate, is_entry, read_ms)
+        return passages.place(self._shared, message)
+
+    def _key(self, command: Reading) -> str | None:
+        key = readable_key(self._shared, command.plate)
+        is_entry = isinstance(command, Track)
+        if key is None:
+            return completed_key(self._shared, command.plate, command.request, is_entry=is_entry)
+        return counted_key(self._shared, key, command.request, is_entry=is_entry)
+
+    def _read_ms(self, command: Reading, now: Now) -> int:
+        late_ms = backdating_ms(self._shared, command, now)
+        return command.time_ms or self._shared.event_time_ms(now) - late_ms
+
+    def _record(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
+        """Record the next entry or exit of a passage (one car at one gate). If it replaces a
+        withdrawn entry or exit, it gets the time just after the withdrawn one."""
+        command = replace(command, request=placed.next_id)
+        if (replaced := placed.leg) is None:
+            return self._recording.perform(command, now)
+        if placed.message.plate is None and not is_unreadable(replaced.plate):
+            command = replace(command, plate=replaced.plate)
+        time_ms = min(physical_ms(replaced.time) + 1, self._shared.event_time_ms(now))
+        outcome = self._recording.perform(replace(command, time_ms=time_ms), now)
+        if isinstance(outcome, Entry | Exit):
+            return replace(outcome, warnings=(WARNING_CORRECTED, *outcome.warnings))
+        return outcome
+
+    def _correct(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
+        plate = placed.message.plate
+        stay = placed.leg and placed.leg.stay
+        assert plate is not None
+        assert stay is not None
+        warnings: tuple[str, ...] = (WARNING_READ_AGAIN, WARNING_CORRECTED)
+        if self._shared.replica.state.stays.visible(plate):
+            warnings += (WARNING_MISSED_EXIT,)
+        dot = self._waiting_cars.correct(stay, plate, command.plate, now)
+        return Entry(plate, stay[GATE], dot, stay_since_ms(stay), warnings)
+
+    def _unchanged(self, command: Track | RecordExit, placed: Placed) -> Outcome:
+        """The response that describes the passage as it is."""
+        leg, warnings = placed.leg, (placed.warning,)
+        assert leg is not None
+        record, dot = leg.record, leg.dot
+        if isinstance(command, Track):
+            since_ms = physical_ms(leg.time) if leg.stay is None else stay_since_ms(leg.stay)
+            return Entry(leg.plate, command.gate, dot, since_ms, warnings)
+        if record is None or len(record) == STAY_FIELDS:
+            return Exit(leg.plate, command.gate, "none", None, dot, warnings)
+        return exit_of_mark(record, dot, warnings)
+
+    # --- backing out ----------------------------------------------------------------------
+
+    def _back_out(self, command: BackOut, now: Now) -> Outcome:
+        shared = self._shared
+        placed = self._place(command, now)
+        plate = self._key(command)
+        retried = repeated(shared.replica.state, command.request, VERB_REREAD, plate or UNREADABLE)
+        if isinstance(placed, Failure):
+            return placed
+        if placed is None and retried is not None:
+            return retried if isinstance(retried, Failure) else _kept(WARNING_REPEATED)
+        if placed is not None and placed.step is Step.KEEP:
+            passages.note_message(shared, placed, now)
+            return _kept(placed.warning)
+        if placed is not None and placed.leg is not None:
+            record = placed.leg.record
+        else:
+            record = self._recent_record(command, plate, now)
+        outcome = _kept(WARNING_NOTHING_RECORDED)
+        if record is not None:
+            dot = self._waiting_cars.withdraw(record, now)
+            verb = "entered" if len(record) == STAY_FIELDS else "left"
+            outcome = Change((dot_of(record),), (dot,), (), f"the car has not {verb}")
+        if placed is not None:
+            passages.note_backed_out(shared, placed, now)
+            passages.note_message(shared, placed, now)
+        elif command.request is not None:
+            note = removals.remembered_id(plate or UNREADABLE, command.request)
+            shared.replica.mint(note, shared.event_time_ms(now))
+        return outcome
+
+    def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
+        """The gate's latest entry or exit of this plate or a look-alike."""
+        stays = self._shared.replica.state.stays
+        read_ms = self._read_ms(command, now)
+        age_ms = self._shared.event_time_ms(now) - read_ms
+        for each in self._waiting_cars.spellings(plate, command.gate, now.mono_ms - age_ms):
+            record = legs.latest_record(stays, each)
+            if record is not None and record[GATE] == command.gate:
+                at_ms = physical_ms(time_of(record))
+                at_ms = stay_since_ms(record) if len(record) == STAY_FIELDS else at_ms
+                is_own = command.is_entry in (None, len(record) == STAY_FIELDS)
+                if is_own and abs(read_ms - at_ms) < PASSAGE_MS:
+                    return record
+        return None
+
+
+def _kept(warning: str) -> Change:
+    return Change((), (), (warning,), "nothing was withdrawn")

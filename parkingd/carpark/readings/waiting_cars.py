@@ -1,0 +1,161 @@
+"""Recognises the car that waits at a gate when no passage id names it.
+
+`rereads` merges readings of the same plate. A reading with another plate is the same car only if it
+directly follows that car at its gate, and the plates differ in look-alike characters alone: fleet
+plates and numbered test plates differ in real characters.
+
+With `enter`, the car stops and waits for the answer. So two readings in a row may be one car even
+if one or both are unreadable. Where cars need not stop, an unreadable reading counts as another
+car.
+
+At a gate with a camera, `lanes.approaches` recognises more cases, and names the car's entry or exit
+in `Earlier`.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+from parkingd.carpark.readings.car_events import hand_counts, legs, passages
+from parkingd.carpark.readings.rereads import Rereads
+from parkingd.core.events.kinds import MATCHED_NONE
+from parkingd.core.events.records import GATE, MATCHED, PLATE, STAY_FIELDS, Mark, Stay, time_of
+from parkingd.core.plates.normalization import is_unreadable
+from parkingd.core.plates.similarity import folded
+from parkingd.core.time.ids import Dot, HybridTime, Now
+from parkingd.protocol.api.other_plates import same_car
+from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.messages import Earlier
+
+UNREADABLE_MS: Final = 5_000
+"""Upper limit of the window in which an unreadable reading is the waiting car. If halved, a
+waiting car takes two spaces. If doubled, the next car at a busy barrier takes none."""
+
+
+def may_be_one_car(plate: str, other: str) -> bool:
+    """Whether two keys in a row may be readings of one car."""
+    return is_unreadable(plate) or is_unreadable(other) or folded(plate) == folded(other)
+
+
+class WaitingCars:
+    """Finds and changes the recorded entry or exit of the car at a gate."""
+
+    def __init__(self, shared: NodeContext, rereads: Rereads) -> None:
+        self._shared = shared
+        self._rereads = rereads
+
+    def entry(
+        self, plate: str, gate: int, read: Now, earlier: Earlier, *, waits: bool = False
+    ) -> Stay | None:
+        """The stay of the car that this reading shows again; None if the car is new. ``waits``: the
+        car was read at a barrier, where it waits."""
+        stays, rereads = self._shared.replica.state.stays, self._rereads
+        named_stays = stays.visible(earlier.key) if earlier.key else ()
+        for named in named_stays:
+            is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
+            if named[GATE] == gate and (plate == earlier.key or not is_other):
+                return named
+        within_ms = None
+        if not (inside := stays.visible(plate)):
+            other = rereads.last_cars.before(gate, read.mono_ms, came=True)
+            if other is None or not may_be_one_car(plate, other):
+                return None
+            if is_unreadable(plate) or is_unreadable(other):
+                within_ms = UNREADABLE_MS if waits else 0
+            if not self._are_distinct(plate, other, read):
+                left = stays.latest_mark_time(plate)  # A car that has left since is another one.
+                inside = tuple(stay for stay in stays.visible(other) if time_of(stay) > left)
+        stay = max(
+            inside, key=lambda it: (not rereads.is_future(it, read), time_of(it)), default=None
+        )
+        return stay if rereads.is_duplicate(stay, gate, read, came=True, ms=within_ms) else None
+
+    def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
+        """Whether the list of known plates shows that these are two cars: it denies ``plate``, or
+        both plates have an entry in effect."""
+        state = self._shared.replica.state
+        now_ms = self._shared.event_time_ms(now)
+        rights = state.rights_of(plate, now_ms)
+        return rights.is_blocked or bool(
+            rights.in_effect and state.rights_of(other, now_ms).in_effect
+        )
+
+    def is_better(self, plate: str, stay: Stay, now: Now) -> bool:
+        """Whether a second reading corrects the plate of the stay: the first reading was
+        unreadable, or the second is a known plate."""
+        if plate == stay[PLATE] or is_unreadable(plate):
+            return False
+        rights = self._shared.replica.state.rights_of(plate, self._shared.event_time_ms(now))
+        return is_unreadable(stay[PLATE]) or rights.in_effect is not None
+
+    def read_again(
+        self,
+        stay: Stay,
+        plate: str,
+        text: str,
+        request: bytes | None,
+        now: Now,
+        at: HybridTime | None = None,
+    ) -> tuple[Dot, tuple[str, ...]]:
+        """Record a second reading of this stay. Returns the dot that represents the car, and the
+        warnings. ``at``: the time of the reading, if it is recorded late."""
+        warnings = _warnings(plate, stay)
+        if not self.is_better(plate, stay, now):
+            return self._rereads.came_again(stay, request, now, at), warnings
+        self._rereads.record_request_id(plate, request, now, came=True)
+        return self.correct(stay, plate, text, now), (*warnings, WARNING_CORRECTED)
+
+    def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Mark | None:
+        """The earlier exit of this car, or one that the gate has just recorded for a look-alike."""
+        if earlier.key:
+            named = legs.latest_record(self._shared.replica.state.stays, earlier.key)
+            if named is not None and len(named) != STAY_FIELDS and named[GATE] == gate:
+                return named
+        other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
+        if other is None or other == plate or folded(other) != folded(plate):
+            return None
+        mark = legs.latest_record(self._shared.replica.state.stays, other)
+        if mark is None or len(mark) == STAY_FIELDS or is_unreadable(plate):
+            return None
+        return mark if self._rereads.is_duplicate(mark, gate, read, came=False) else None
+
+    def spellings(self, plate: str | None, gate: int, read_ms: int) -> list[str]:
+        """The keys under which the gate may just have recorded this car. ``plate`` is None if it is
+        unreadable, and ``read_ms`` is the monotonic time of the reading."""
+        last = [self._rereads.last_cars.before(gate, read_ms, came=came) for came in (True, False)]
+        if plate is None:
+            return [it for it in last if it is not None and is_unreadable(it)]
+        return [plate, *(it for it in last if it is not None and folded(it) == folded(plate))]
+
+    def correct(self, stay: Stay, plate: str, text: str, now: Now) -> Dot:
+        """Give the stay the plate of a later reading."""
+        event = legs.correct_reading(self._shared, stay, plate, text, now)
+        note = partial(self._rereads.last_cars.correct, stay[PLATE], plate, stay[GATE])
+        self._shared.replies.when_decided(note)
+        return event.origin, event.seq
+
+    def note_car(self, plate: str, gate: int, now: Now) -> None:
+        """Note that this car is now the last one at the entry."""
+        note = partial(self._rereads.last_cars.note, plate, gate, now.mono_ms, came=True)
+        self._shared.replies.when_decided(note)
+
+    def withdraw(self, record: Stay | Mark, now: Now) -> Dot:
+        """Take an entry or exit back, with its effect on the count."""
+        event = legs.withdraw(self._shared, record, now)
+        if len(record) != STAY_FIELDS and record[MATCHED] == MATCHED_NONE:
+            hand_counts.note_settled(self._shared, legs.id_of(record), now)
+        return event.origin, event.seq
+
+    def withdraw_leg(self, placed: passages.Placed, now: Now) -> None:
+        """Take back the entry or exit that this message replaces."""
+        assert placed.leg is not None
+        assert placed.leg.record is not None
+        self.withdraw(placed.leg.record, now)
+        passages.note_withdrawn(self._shared, placed.leg)
+
+
+def _warnings(plate: str, record: Stay | Mark) -> tuple[str, ...]:
+    other = record[PLATE]
+    return (WARNING_READ_AGAIN,) if other == plate else (WARNING_READ_AGAIN, same_car(other))

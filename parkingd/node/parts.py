@@ -1,0 +1,123 @@
+"""The parts of one node. `wiring` creates them; `node`, `reactions` and `readiness` use them."""
+
+from __future__ import annotations
+
+from parkingd.carpark.access.control import AccessControl
+from parkingd.carpark.admission.entering import Entering
+from parkingd.carpark.admission.fair_shares import FairShares
+from parkingd.carpark.admission.local import LocalAdmission
+from parkingd.carpark.device_status.contacts import Contacts
+from parkingd.carpark.device_status.endpoints import Endpoints
+from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.signs import Signs
+from parkingd.carpark.health.openings import Openings
+from parkingd.carpark.lanes.lanes import Lanes
+from parkingd.carpark.notifications.notifier import Notifier
+from parkingd.carpark.operator.erasure import SpellingErasure
+from parkingd.carpark.operator.queries.gate_rows import GateRows
+from parkingd.carpark.operator.queries.mode_monitor import ModeMonitor
+from parkingd.carpark.operator.queries.office import OfficeQueries
+from parkingd.carpark.operator.queries.replicas import ReplicaQueries
+from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.waits import Waits
+from parkingd.carpark.operator.queries.warning_monitor import WarningMonitor
+from parkingd.carpark.readings.late_readings import LateReadings
+from parkingd.carpark.readings.passage_recording import PassageRecording
+from parkingd.carpark.readings.recording import Recording
+from parkingd.carpark.readings.rereads import Rereads
+from parkingd.carpark.readings.waiting_cars import WaitingCars
+from parkingd.carpark.reconcile.derived_events import DerivedEvents
+from parkingd.carpark.reconcile.disputed_passages import DisputedPassages
+from parkingd.carpark.reconcile.disputed_rereads import DisputedRereads
+from parkingd.carpark.reconcile.restamping import Restamping
+from parkingd.carpark.routing.delegation import Delegation
+from parkingd.carpark.routing.intake import Intake
+from parkingd.protocol.cluster.gates.claims import Claims
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
+from parkingd.protocol.cluster.lifecycle.leaving import Leaving
+from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
+from parkingd.protocol.cluster.lifecycle.pausing import Pausing
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.identity.handover import Handovers
+from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.replication.damage_repair import DamageRepair
+from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.divergence import Divergence
+from parkingd.protocol.replication.exit_marks import ExitMarks
+from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.replication.roots import Roots
+from parkingd.protocol.replication.snapshots import Snapshots
+
+
+class Parts:
+    """Every part that keeps state of its own."""
+
+    shared: NodeContext
+    founding: Founding
+    lot_merge: LotMerge
+    lot_announcement: LotAnnouncement
+    own_id: OwnId
+    handovers: Handovers
+    failure_detector: FailureDetector
+    claims: Claims
+    gates: Gates
+    peering: Peering
+    replication: Replication
+    snapshots: Snapshots
+    damage_repair: DamageRepair
+    decommissioning: Decommissioning
+    exit_marks: ExitMarks
+    restamping: Restamping
+    late_readings: LateReadings
+    roots: Roots
+    divergence: Divergence
+    access: AccessControl
+    past: PastExchange
+    pausing: Pausing
+    own_goodbye: OwnGoodbye
+    leaving: Leaving
+    own_level: OwnLevel
+    heartbeat_sender: HeartbeatSender
+    consensus: Consensus
+    local_admission: LocalAdmission
+    fair_shares: FairShares
+    entering: Entering
+    device_exchange: ReportExchange
+    device_contacts: Contacts
+    device_overview: Overview
+    open_faults: OpenFaults
+    machines: Machines
+    openings: Openings
+    endpoints: Endpoints
+    lanes: Lanes
+    signs: Signs
+    notifier: Notifier
+    gate_rows: GateRows
+    reports: Reports
+    replica_queries: ReplicaQueries
+    office: OfficeQueries
+    warning_monitor: WarningMonitor
+    intake: Intake
+    delegation: Delegation
+    derived_events: DerivedEvents
+    mode_monitor: ModeMonitor
+    rereads: Rereads
+    waiting_cars: WaitingCars
+    recording: Recording
+    passages: PassageRecording
+    disputed_passages: DisputedPassages
+    disputed_rereads: DisputedRereads
+    waits: Waits
+    spelling_erasure: SpellingErasure

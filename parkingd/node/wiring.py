@@ -1,0 +1,279 @@
+"""Creates the parts of one node in dependency order, and connects them."""
+
+from __future__ import annotations
+
+from parkingd.carpark.access.control import AccessControl
+from parkingd.carpark.admission.arrivals import Arrivals
+from parkingd.carpark.admission.entering import Entering
+from parkingd.carpark.admission.local import LocalAdmission
+from parkingd.carpark.admission.modes import AdmissionMode
+from parkingd.carpark.admission.strong import StrongAdmission
+from parkingd.carpark.device_status.camera_warnings import CameraWarnings
+from parkingd.carpark.device_status.contacts import Contacts
+from parkingd.carpark.device_status.endpoints import Endpoints
+from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.signs import Signs
+from parkingd.carpark.health.member_warnings import MemberWarnings
+from parkingd.carpark.health.openings import Openings
+from parkingd.carpark.health.site import SiteHealth
+from parkingd.carpark.lanes.broadcasts import Turns
+from parkingd.carpark.lanes.lanes import Lanes
+from parkingd.carpark.notifications.notifier import Notifier
+from parkingd.carpark.operator.erasure import SpellingErasure
+from parkingd.carpark.operator.queries.gate_rows import GateRows
+from parkingd.carpark.operator.queries.mode_monitor import ModeMonitor
+from parkingd.carpark.operator.queries.office import OfficeQueries
+from parkingd.carpark.operator.queries.replicas import ReplicaQueries
+from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.waits import Waits
+from parkingd.carpark.operator.queries.warning_monitor import WarningMonitor
+from parkingd.carpark.readings.late_readings import LateReadings
+from parkingd.carpark.readings.passage_recording import PassageRecording
+from parkingd.carpark.readings.recording import Recording
+from parkingd.carpark.readings.rereads import Rereads
+from parkingd.carpark.readings.waiting_cars import WaitingCars
+from parkingd.carpark.reconcile.derived_events import DerivedEvents
+from parkingd.carpark.reconcile.disputed_passages import DisputedPassages
+from parkingd.carpark.reconcile.disputed_rereads import DisputedRereads
+from parkingd.carpark.reconcile.restamping import Restamping
+from parkingd.carpark.routing.delegation import Delegation
+from parkingd.carpark.routing.intake import Intake
+from parkingd.core.time.ids import Now
+from parkingd.node.parts import Parts
+from parkingd.node.reactions import Reactions
+from parkingd.node.readiness import Readiness
+from parkingd.protocol.api.settings import LOCAL, STRONG
+from parkingd.protocol.cluster.gates.claims import Claims
+from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
+from parkingd.protocol.cluster.lifecycle.leaving import Leaving
+from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
+from parkingd.protocol.cluster.lifecycle.merging import LotMerge
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
+from parkingd.protocol.cluster.lifecycle.pausing import Pausing
+from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
+from parkingd.protocol.cluster.membership.peering import Peering
+from parkingd.protocol.consensus.rounds import Consensus
+from parkingd.protocol.context.alarm_registers import AlarmRegisters
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.open_faults import OpenFaults
+from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.identity.handover import Handovers
+from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.replica.log_replay import LogReplay
+from parkingd.protocol.replication.damage_repair import DamageRepair
+from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.divergence import Divergence
+from parkingd.protocol.replication.exit_marks import ExitMarks
+from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.replication.roots import Roots
+from parkingd.protocol.replication.snapshots import Snapshots
+
+
+def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
+    """Returns the parts, their mediator and the readiness checks."""
+    parts = Parts()
+    parts.shared = shared
+    reactions = Reactions(parts)
+    readiness = Readiness(parts)
+    _wire_membership(parts, reactions, readiness, now)
+    _wire_replication(parts, reactions, readiness, now)
+    _wire_lifecycle(parts, readiness, now)
+    _wire_recording(parts, readiness)
+    _wire_devices(parts, readiness)
+    _wire_admission(parts, readiness)
+    _wire_reports(parts, readiness, now)
+    _wire_requests(parts, readiness, now)
+    return parts, reactions, readiness
+
+
+def _wire_membership(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.founding = Founding(shared, now)
+    parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
+    parts.own_id = OwnId(shared)
+    parts.failure_detector = FailureDetector(shared, now)
+    parts.claims = Claims(shared, parts.failure_detector)
+    parts.gates = Gates(
+        shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
+    )
+    parts.peering = Peering(shared, reactions, now)
+    parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
+
+
+def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.replication = Replication(shared, reactions)
+    parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
+    parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
+    parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
+    parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
+    replay = LogReplay(shared.replica)
+    parts.damage_repair = DamageRepair(shared, parts.snapshots, replay)
+    parts.consensus = Consensus(
+        shared,
+        parts.founding,
+        parts.replication,
+        replay,
+        lambda: not parts.snapshots.is_joining,
+        now,
+    )
+
+
+def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
+    parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
+    parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
+    parts.past = PastExchange(
+        shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
+    )
+    parts.leaving = Leaving(
+        shared,
+        parts.replication,
+        parts.gates,
+        parts.decommissioning,
+        parts.own_goodbye,
+        parts.past.push,
+    )
+    parts.heartbeat_sender = HeartbeatSender(
+        shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
+    )
+
+
+def _wire_recording(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    parts.derived_events = DerivedEvents(
+        shared, parts.consensus, readiness.may_mint_unprompted, readiness.may_lack_events
+    )
+    parts.mode_monitor = ModeMonitor(shared, readiness.is_synced)
+    parts.rereads = Rereads(
+        shared, readiness.may_mint, readiness.may_lack_events, readiness.may_miss_cars
+    )
+    parts.waiting_cars = WaitingCars(shared, parts.rereads)
+    parts.late_readings = LateReadings(
+        shared, readiness.may_mint_unprompted, readiness.may_lack_events
+    )
+    parts.recording = Recording(shared, parts.rereads, parts.waiting_cars, parts.late_readings)
+    parts.passages = PassageRecording(shared, parts.recording, parts.waiting_cars)
+    parts.disputed_passages = DisputedPassages(shared, readiness.may_mint_unprompted)
+    parts.disputed_rereads = DisputedRereads(shared, readiness.may_mint_unprompted)
+
+
+def _wire_devices(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    parts.device_exchange = ReportExchange(shared)
+    parts.open_faults = OpenFaults(shared, AlarmRegisters(shared, readiness.may_mint_unprompted))
+    parts.machines = Machines(shared, parts.device_exchange, parts.open_faults)
+    parts.endpoints = Endpoints(shared, parts.device_exchange, parts.open_faults)
+    parts.device_contacts = Contacts(shared, parts.device_exchange)
+    parts.openings = Openings(shared, parts.open_faults)
+    quality = parts.device_contacts.quality
+    turns = Turns(shared, parts.gates, readiness.may_claim)
+    parts.lanes = Lanes(shared, parts.endpoints, quality, parts.openings, readiness.is_ready, turns)
+
+
+def _wire_admission(parts: Parts, readiness: Readiness) -> None:
+    shared = parts.shared
+    arrivals = Arrivals(shared, parts.rereads, parts.waiting_cars)
+    local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
+    parts.local_admission, parts.fair_shares = local, local.fair_shares
+    modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
+    parts.entering = Entering(
+        shared,
+        parts.gates,
+        modes,
+        readiness.may_mint,
+        parts.consensus,
+        arrivals,
+        parts.lanes.requests,
+    )
+
+
+def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
+    machines, faults = parts.machines, parts.open_faults
+    cameras = CameraWarnings(shared, parts.device_exchange, machines, faults)
+    parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints, cameras)
+    attendance = Attendance(shared, parts.peering.book, now)
+    members = MemberWarnings(
+        shared, attendance, parts.failure_detector, machines, parts.endpoints, faults
+    )
+    parts.reports = Reports(
+        shared,
+        members,
+        SiteHealth(shared, attendance, parts.device_overview, machines, parts.openings, faults),
+        attendance,
+        parts.gate_rows,
+        parts.fair_shares,
+        parts.device_overview,
+        readiness.may_be_catching_up,
+        lambda: parts.consensus.majority(parts.intake.exit_queue.count),
+        now,
+    )
+    parts.replica_queries = ReplicaQueries(shared, attendance)
+    parts.office = OfficeQueries(
+        shared,
+        parts.reports,
+        parts.gate_rows,
+        parts.device_overview,
+        parts.device_exchange,
+        parts.lanes.relays.exists,
+    )
+    parts.signs = Signs(
+        shared,
+        parts.endpoints,
+        readiness.is_ready,
+        lambda gate: parts.gates.served_under(gate) is not None,
+        parts.reports.lot,
+    )
+    parts.warning_monitor = WarningMonitor(
+        shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
+    )
+    parts.notifier = Notifier(
+        shared, parts.device_exchange, faults, readiness.is_ready, members.is_cut_off, now
+    )
+    parts.roots = Roots(shared, attendance.states)
+    parts.divergence = Divergence(shared, parts.roots, parts.snapshots)
+
+
+def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
+    shared = parts.shared
+    parts.access = AccessControl(
+        shared,
+        parts.peering,
+        parts.replication,
+        parts.snapshots,
+        readiness.may_mint_unprompted,
+        readiness.is_ready,
+    )
+    parts.intake = Intake(
+        shared,
+        access=parts.access,
+        consensus=parts.consensus,
+        lanes=parts.lanes.requests,
+        decommissioning=parts.decommissioning,
+        leaving=parts.leaving,
+        recording=parts.recording,
+        passages=parts.passages,
+        reports=parts.reports,
+        rereads=parts.rereads,
+        roots=parts.roots,
+        snapshots=parts.snapshots,
+        may_mint=readiness.may_mint,
+        has_cameras=parts.device_overview.has_cameras,
+        may_know_requests=readiness.may_know_requests,
+        may_lack_events=readiness.may_lack_events,
+    )
+    parts.handovers = Handovers(shared, parts.intake.exit_queue, readiness.may_mint_unprompted, now)
+    parts.delegation = Delegation(shared, parts.lanes.requests, now)
+    parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
+    parts.waits = Waits(
+        shared, parts.gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
+    )

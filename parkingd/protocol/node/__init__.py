@@ -1,1 +1,0 @@
-"""`Node`, the only entry point of the protocol, and the wiring of its parts."""
