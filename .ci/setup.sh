@@ -43,7 +43,7 @@ declare -A INSTALLED=(
     [mkfs.ext4]=e2fsprogs [mmdebstrap]=mmdebstrap
     [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables [npm]=npm
     [keepalived]=keepalived [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd
-    [tmux]=tmux [zsh]=zsh
+    [strace]=strace [tmux]=tmux [zsh]=zsh
 )
 # These are only unpacked, because their packages would start services.
 declare -A UNPACKED=([etcd]=etcd-server [etcdctl]=etcd-client [nginx]=nginx [promtool]=prometheus)
@@ -94,7 +94,7 @@ conda_install() { # NAME PACKAGE...
 need_programs() { # those that the tests of the gate call
     require_root
     need chromium curl dnsmasq etcd etcdctl fish ip keepalived lighttpd mandoc mbpoll mkfs.ext4 \
-        mosquitto mosquitto_pub mount nft nginx npm openssl promtool systemd-analyze tmux zsh
+        mosquitto mosquitto_pub mount nft nginx npm openssl promtool strace systemd-analyze tmux zsh
     conda_install kube kubernetes-helm=4.2.0 kubernetes-client=1.34.3
     ln -sf "$scratch"/kube/bin/{helm,kubectl} "$scratch/bin"
 }
