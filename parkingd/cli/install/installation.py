@@ -25,6 +25,7 @@ from parkingd.cli.install.machine import (
     USER,
     PathState,
     Step,
+    property_of,
     remove_empty_folders,
     run,
     shipped,
@@ -63,6 +64,8 @@ class Installation:
         self._check_address()
         self._is_take_over = settings.has_record and not self._source.is_service
         self._was_active = service.is_active()
+        self._was_enabled = property_of(SERVICE, "UnitFileState") == "enabled"
+        self._earlier_data = set(_data_paths())
         if (trial := self._source.daemon) is not None:
             self._remember_members(trial.socket)
         self._changes = [file for file in self._files() if file.is_change]
@@ -192,19 +195,29 @@ class Installation:
             return f"the earlier version cannot read the database's new format: {again}"
         if not self._was_active:
             run("systemctl", "stop", service.GUARD, check=False)
+        if not self._was_enabled:
             run("systemctl", "disable", SERVICE, check=False)
         for file in self._earlier:
             file.write()
         if self._is_new_program:
             shutil.rmtree(self._program.folder)
         if not self._source.is_service and not self._format:
-            shutil.rmtree(DATA, ignore_errors=True)
+            self._delete_new_data()
         remove_empty_folders()
         if not self._was_active:
             run("systemctl", "daemon-reload")
             return "the installation was undone"
         service.start(self._control)
         return "the earlier version and its settings run again"
+
+    def _delete_new_data(self) -> None:
+        """Delete what the failed node has stored. The folder may also hold earlier backups."""
+        for path in sorted(set(_data_paths()) - self._earlier_data, reverse=True):
+            with contextlib.suppress(OSError):
+                if path.is_dir():
+                    path.rmdir()
+                else:
+                    path.unlink()
 
     def _adopt_tokens(self) -> None:
         assert self._config.api_tokens is not None
@@ -267,6 +280,10 @@ def _leave(control: Path) -> None:
     service.resist_signals()
     with service.connect(control) as park:
         park.leave()
+
+
+def _data_paths() -> list[Path]:
+    return [DATA, *DATA.rglob("*")] if DATA.exists() else []
 
 
 def _database_format() -> int:

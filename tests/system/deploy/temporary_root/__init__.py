@@ -1,0 +1,1 @@
+"""A machine without containers, for the tests of the installer."""

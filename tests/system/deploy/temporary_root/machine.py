@@ -1,0 +1,133 @@
+"""A blank machine in a temporary folder, on which the real installer runs without containers.
+
+Its processes have that folder as their root, and their own mounts, process ids and network. Of the
+real machine they see only programs and libraries, read-only. So even a faulty installer cannot
+change a real file, user or service.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+from tests import ROOT
+from tests.support.harness import ctl_plain
+from tests.support.polling import TIMEOUT_S
+
+NAME = "lane-1"
+
+_HERE = Path(__file__).parent
+_SYSTEM = ("/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/bin", "/sbin", "/lib", "/lib64")
+_WATCHED = ("etc", "opt", "srv", "usr/local", "var")
+_FOLDERS = (
+    *("dev", "etc/systemd", "etc/sysusers.d", "opt", "root", "run/systemd/system", "srv"),
+    *("stand-ins", "tmp", "usr/local/bin", "usr/local/lib/systemd/system", "var/lib", "var/tmp"),
+)
+_STAND_INS = {
+    "systemctl": (_HERE / "systemctl.sh").read_text(),
+    "systemd-run": "#!/bin/sh\ntouch /run/systemd/guard\n",
+    "journalctl": "#!/bin/sh\ncat /run/systemd/log\n",
+    "sync": "#!/bin/sh\n",  # It would also flush what all other tests have written.
+}
+_PARKINGD = """
+import sys, parkingd
+parkingd.__version__ = sys.argv.pop(1)
+from parkingd.cli.parkingd import main
+sys.exit(main())
+"""
+
+
+class Machine:
+    def __init__(self, root: Path, first_process: int) -> None:
+        self.root = root
+        self._enter = ("nsenter", f"--target={first_process}", "-m", "-n", "-p", "--root", "--wd")
+
+    def run(self, *words: str, stdin: str = "", status: int = 0) -> str:
+        """Run a program as root, and return all that it prints."""
+        ended = subprocess.run(
+            (*self._enter, *words),
+            env={"PATH": "/stand-ins:/usr/bin:/usr/sbin", "HOME": "/root", "PYTHONPATH": str(ROOT)},
+            input=stdin,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=3 * TIMEOUT_S,
+        )
+        assert ended.returncode == status, ended.stdout
+        return ended.stdout
+
+    def shell(self, script: str) -> str:
+        return self.run("sh", "-ec", script).strip()
+
+    def parkingd(self, line: str, version: str = "1.0.0", **more: Any) -> str:
+        """Run the parkingd of the working tree under this version number."""
+        return self.run(sys.executable, "-c", _PARKINGD, version, *line.split(), **more)
+
+    def fail_to_install(self, flags: str = "", version: str = "1.0.0", *, fault: str = "") -> str:
+        """Install a daemon that runs the script ``fault``, and exits."""
+        (self.root / "run/systemd/fault").write_text(fault)
+        printed = self.parkingd(f"install {flags}", version, status=2)
+        assert "the node ended" in printed
+        return printed
+
+    def read(self, *words: str | int) -> dict[str, Any]:
+        """The document of a command of parkingd-ctl."""
+        control = f"ipc://{self.root}/run/parkingd/default/{NAME}.ctl"
+        return ctl_plain(*words, "--control", control, "--json", f"--timeout={TIMEOUT_S}").document
+
+    def plates(self) -> set[str]:
+        return {it["plate"] for it in self.read("vehicles")["items"]}
+
+    def service(self) -> tuple[str, ...]:
+        """Whether the service is loaded, enabled and active."""
+        assert not (self.root / "run/systemd/guard").exists(), "the guard would start the service"
+        show = "systemctl show --value --property=${it}State parkingd.service"
+        return tuple(self.shell(f"for it in Load UnitFile Active; do {show}; done").split())
+
+    def files(self, *folders: str) -> dict[str, object]:
+        """The mode, owner and content of each path, without the users' tables and the inside of
+        the program's copies."""
+        found: dict[str, object] = {}
+        paths = [self.root / it for it in folders or _WATCHED]
+        for path in paths:
+            content, status = None, path.lstat()
+            if path.is_symlink():
+                content = path.readlink()
+            elif path.is_file() and path.parent == self.root / "etc":
+                continue
+            elif path.is_file():
+                content = path.read_bytes()
+            elif path.parent != self.root / "opt/parkingd":
+                paths += path.iterdir()
+            name = str(path.relative_to(self.root))
+            found[name] = (oct(status.st_mode), status.st_uid, status.st_gid, content)
+        return found
+
+
+@contextmanager
+def blank_machine() -> Iterator[Machine]:
+    """Needs root. At the end, the kernel kills all processes of the machine."""
+    with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as folder:
+        root = Path(folder)
+        root.chmod(0o755)
+        for name in _FOLDERS:
+            (root / name).mkdir(parents=True)
+        (root / "etc/passwd").write_text("root:x:0:0::/root:/bin/sh\n")
+        (root / "etc/group").write_text("root:x:0:\n")
+        for name, script in _STAND_INS.items():
+            (root / "stand-ins" / name).write_text(script)
+            (root / "stand-ins" / name).chmod(0o755)
+        python = {str(ROOT), sys.prefix, sys.base_prefix} - {"/usr"}
+        shown = (*filter(os.path.exists, _SYSTEM), *sorted(python))
+        unshare = ("unshare", "--mount", "--net", "--pid", "--kill-child")
+        words = (*unshare, "sh", _HERE / "boot.sh", root, *shown)
+        with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as boot:
+            first = int(boot.stdout.readline())
+            assert root.samefile(f"/proc/{first}/root")
+            yield Machine(root, first)
