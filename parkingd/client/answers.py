@@ -462,7 +462,7 @@ class EqualNodes:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Digest(ListAnswer[EqualNodes]):
-    """The state checksums (roots) of all members, and the members that did not answer."""
+    """The state checksums of all members, and the members that did not answer."""
 
     items: tuple[EqualNodes, ...]
     unreachable: tuple[str, ...]

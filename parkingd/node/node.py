@@ -189,7 +189,7 @@ class Node:
         self._peering = parts.peering
         self._replication = parts.replication
         self._snapshots = parts.snapshots
-        self._roots = parts.roots
+        self._checksum_polls = parts.checksum_polls
         self._own_id = parts.own_id
         self._decommissioning = parts.decommissioning
         self._exit_marks = parts.exit_marks
@@ -444,9 +444,9 @@ class Node:
                 self._damage_repair.on_abort(sender, message)
                 self._snapshots.receive_abort(sender, message, now)
             case RootQuery():
-                self._roots.receive_query(sender, message)
+                self._checksum_polls.receive_query(sender, message)
             case RootAnswer():
-                self._roots.receive_answer(sender, message)
+                self._checksum_polls.receive_answer(sender, message)
                 self._replica_queries.receive_answer(member, message, now)
             case EnterAsk():
                 self._entering.receive_ask(sender, message, now)
@@ -832,8 +832,8 @@ class Node:
         if self._intake.pages:
             self._intake.send_pages()
         self._access.revocations.tick(now)
-        if self._roots.rounds:
-            self._roots.tick(now)
+        if self._checksum_polls.pending:
+            self._checksum_polls.tick(now)
         self._replica_queries.tick(now)
 
     def _deadlines_ms(self) -> Iterator[int]:

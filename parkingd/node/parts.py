@@ -52,12 +52,12 @@ from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 
 
@@ -81,7 +81,7 @@ class Parts:
     exit_marks: ExitMarks
     restamping: Restamping
     late_readings: LateReadings
-    roots: Roots
+    checksum_polls: ChecksumPolls
     divergence: Divergence
     access: AccessControl
     past: PastExchange

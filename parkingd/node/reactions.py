@@ -172,7 +172,7 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
         self._behind_of = member.name
         self.ask_for_snapshot(now)
 
-    def on_roots_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
+    def on_checksums_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
         """See `ReplicationListener`."""
         if are_equal:
             self._parts.divergence.on_equal(member, now)

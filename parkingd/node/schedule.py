@@ -38,7 +38,7 @@ class Schedule:
             parts.entering.next_deadline,
             parts.snapshots.next_deadline,
             parts.leaving.next_deadline,
-            parts.roots.next_deadline,
+            parts.checksum_polls.next_deadline,
             parts.replica_queries.next_deadline,
             parts.waits.next_deadline,
             parts.access.revocations.next_deadline,
@@ -102,7 +102,7 @@ class Schedule:
             or parts.delegation.delegated
             or parts.waits.waiting
             or parts.access.revocations.waiting
-            or parts.roots.rounds
+            or parts.checksum_polls.pending
             or parts.replica_queries.refreshes
             or snapshots.receiving is not None
             or snapshots.server.serving

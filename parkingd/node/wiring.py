@@ -66,12 +66,12 @@ from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
 from parkingd.protocol.replica.log_replay import LogReplay
+from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 
 
@@ -239,8 +239,8 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.notifier = Notifier(
         shared, parts.device_exchange, faults, readiness.is_ready, members.is_cut_off, now
     )
-    parts.roots = Roots(shared, attendance.states)
-    parts.divergence = Divergence(shared, parts.roots, parts.snapshots)
+    parts.checksum_polls = ChecksumPolls(shared, attendance.states)
+    parts.divergence = Divergence(shared, parts.checksum_polls, parts.snapshots)
 
 
 def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
@@ -264,7 +264,7 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         passages=parts.passages,
         reports=parts.reports,
         rereads=parts.rereads,
-        roots=parts.roots,
+        checksum_polls=parts.checksum_polls,
         snapshots=parts.snapshots,
         may_mint=readiness.may_mint,
         has_cameras=parts.device_overview.has_cameras,

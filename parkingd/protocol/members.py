@@ -90,7 +90,7 @@ class ContextReport(NamedTuple):
     """The events that a node has reported to hold, with its checksums where they are comparable."""
 
     context: CausalContext
-    root: bytes | None
+    checksum: bytes | None
     list_checksum: int | None
     mono_ms: int
     """When the report arrived."""
@@ -128,7 +128,7 @@ class Member:
     """The highest seq of its own events that the member has announced in a hello, or that an
     earlier process of this replica has announced."""
     rtt_ms: float | None = None
-    root: bytes | None = None
+    checksum: bytes | None = None
     leaving: bool = False
     is_disk_failing: bool = False
     is_commit_overdue: bool = False

@@ -39,7 +39,7 @@ def gary(cluster: Cluster, sample: Sample) -> Daemon:
     return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
 
 
-def test_the_stored_record_has_the_root_that_the_release_showed(cluster, sample):
+def test_the_stored_record_has_the_checksum_that_the_release_showed(cluster, sample):
     """The root of a running node changes as soon as it has recorded its level."""
     data_dir = DataDir.open(sample.restore("gary", cluster), cluster="default", name="gary")
     store, stored = SqliteStore.open(data_dir, wall_ms=0, on_fact=lambda _: None)

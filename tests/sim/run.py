@@ -19,7 +19,7 @@ from tests.sim.engine.trace import Trace
 from tests.sim.faults.nemesis import COMMAND_WAIT_MS, Nemesis
 from tests.sim.options import GAP_MS, HEAL_MS_MAX, Options
 from tests.sim.promises.excuses import Tally
-from tests.sim.safety.final import FinalChecker, audit_roots, convergence, misassigned_gates
+from tests.sim.safety.final import FinalChecker, audit_checksums, convergence, misassigned_gates
 from tests.sim.safety.history import Violation
 from tests.sim.workloads.arrivals import LastArrivals
 from tests.sim.workloads.workload import Workload
@@ -226,7 +226,7 @@ class Run:
             self.cluster.submit(machine, commands.ReadGates(), COMMAND_WAIT_MS, answered)
 
     def _audit(self) -> None:
-        audit_roots(self.cluster)
+        audit_checksums(self.cluster)
         self.cluster.at(self.cluster.time_ms + AUDIT_MS, self._audit)
 
     def _restart_stopped(self) -> None:
@@ -265,13 +265,13 @@ class Run:
 
     def digest(self) -> dict[str, str]:
         """The digest of the run. Call this once, at the end: it adds every event that was minted,
-        the final roots, and what the generators would draw next."""
+        the final checksums, and what the generators would draw next."""
         cluster = self.cluster
         events = list(cluster.checkers.history.packed.items())
-        roots = [machine.node.state.root() for machine in cluster.machines if machine.node]
+        checksums = [machine.node.state.checksum() for machine in cluster.machines if machine.node]
         numbers = (cluster.steps, cluster.network.sent, cluster.network.lost, cluster.time_ms)
         draws = (cluster.rng_state(), self.workload.rng.random())
-        cluster.digest.add("state", (events, roots, numbers, draws))
+        cluster.digest.add("state", (events, checksums, numbers, draws))
         return cluster.digest.parts()
 
     def figures(self) -> tuple[tuple[str, int], ...]:

@@ -395,17 +395,17 @@ def ctl_plain(*words: str | int) -> Answer:
     return Answer(status, out.getvalue(), err.getvalue())
 
 
-def same_root(daemons: Sequence[Daemon]) -> str | None:
-    """The root that all of them have; None while they differ."""
-    roots = {str(daemon.read("status")["root"]) for daemon in daemons}
-    return roots.pop() if len(roots) == 1 else None
+def same_checksum(daemons: Sequence[Daemon]) -> str | None:
+    """The checksum that all of them have; None while they differ."""
+    checksums = {str(daemon.read("status")["root"]) for daemon in daemons}
+    return checksums.pop() if len(checksums) == 1 else None
 
 
 def agree(daemons: Sequence[Daemon], timeout_s: float = TIMEOUT_S) -> str:
-    """Wait until all daemons have the same root, and return it."""
-    root = until(lambda: same_root(daemons), f"{daemons} have one root", timeout_s)
-    assert root is not None
-    return root
+    """Wait until all daemons have the same checksum, and return it."""
+    checksum = until(lambda: same_checksum(daemons), f"{daemons} have one checksum", timeout_s)
+    assert checksum is not None
+    return checksum
 
 
 def plate_numbers(prefix: str) -> Iterator[str]:

@@ -20,7 +20,7 @@ from parkingd.formats.control.control_wire import Reply, Request, decode_reply, 
 from tools.bench.cars import Row, ask, cars
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import arrival, owned_by, until_shared
-from tools.bench.processes import Lot, Node, equal_roots
+from tools.bench.processes import Lot, Node, equal_checksums
 
 NAMES: Final = ("ann", "bob", "cid")
 GATES: Final = 3
@@ -99,7 +99,7 @@ def _burst(run: int, *, is_own: bool) -> Burst:
             for index in range(len(nodes) * CONNECTIONS)
         ]
         answers = _all_at_once(nodes, arrivals)
-        equal_roots(clients)
+        equal_checksums(clients)
         record = [{item["plate"] for item in ask(c, "vehicles")["items"]} for c in clients]
     admitted = {car.row[1] for car, reply, _ in answers if _reason(reply) == "ok"}
     denied = {car.row[1] for car, reply, _ in answers if reply.kind == "Decision"} - admitted

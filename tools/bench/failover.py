@@ -23,7 +23,7 @@ from tests.support.harness import frozen
 from tools.bench.cars import cars
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import View, arrival, gates_of, is_served, owned_by
-from tools.bench.processes import Lot, root_of
+from tools.bench.processes import Lot, checksum_of
 from tools.bench.site import FLAGS, NAMES, POLL_S, Site
 from tools.bench.traffic import LatencyProbe, under_way
 
@@ -123,7 +123,7 @@ def measure_freeze(runs: int, *, quick: bool) -> list[Figure]:
                _ms(lookups), must=1_000),
         Figure("freeze", "longest `enter` meanwhile at a gate of a survivor", "ms", _ms(enters),
                must=1_000, note=note),
-        Figure("freeze", "thawed until one claim per gate and equal roots on all", "s",
+        Figure("freeze", "thawed until one claim per gate and equal checksums on all", "s",
                tuple(healed), must=5),
         Figure("freeze", "epochs that decreased on a node", "gates", (float(fallen),), must=0),
     ]  # fmt: skip
@@ -165,7 +165,7 @@ def _heal(site: Site, epochs: Epochs) -> float:
             is_served(first, NAMES)
             and all(view == first for view in views.values())
             and epochs.are_reached(SURVIVOR, first)
-            and len({root_of(client) for client in clients.values()}) == 1
+            and len({checksum_of(client) for client in clients.values()}) == 1
         ):
             return time.monotonic() - begun_s
         if time.monotonic() - begun_s > AGREED_S:

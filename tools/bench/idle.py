@@ -9,7 +9,7 @@ from typing import Final
 from tools.bench import sockets
 from tools.bench.cars import batches, cars, record
 from tools.bench.figures import Figure
-from tools.bench.processes import Lot, equal_roots
+from tools.bench.processes import Lot, equal_checksums
 
 CARS: Final = 10_000
 """The number of cars in the lot."""
@@ -28,7 +28,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
             nodes = lot.start_all("ann", "bob", "cid")
             clients = [node.connect() for node in nodes]
             record([clients[0]], batches(cars(run), CARS))
-            equal_roots(clients)
+            equal_checksums(clients)
             time.sleep(SETTLE_S)
             before, begun = sockets.ends(), time.monotonic()
             time.sleep(idle_s)

@@ -1,8 +1,8 @@
 """Join: an empty node joins two nodes that hold all cars.
 
 Each of the two recorded half of the cars. Time runs from the joiner's log line ``member_found``,
-written when its hello is answered, until its root equals the others' and its state is on disk. An
-acknowledged write proves the latter, because the disk commits in order. The bytes are the TCP
+written when its hello is answered, until its checksum equals the others' and its state is on disk.
+An acknowledged write proves the latter, because the disk commits in order. The bytes are the TCP
 payload that the joiner has received by then, including handshakes and unsolicited messages.
 """
 
@@ -15,7 +15,7 @@ from typing import Final
 from tools.bench import sockets
 from tools.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
 from tools.bench.figures import Figure
-from tools.bench.processes import Lot, Node, equal_roots, in_sync
+from tools.bench.processes import Lot, Node, equal_checksums, in_sync
 
 CARS: Final = 100_000
 CARS_QUICK: Final = 20_000
@@ -53,7 +53,7 @@ def _figures(row: str, count: int, runs: int, *, must: tuple[float, float]) -> l
     what = f"join of an empty node, {count:,} cars"
     return [
         Figure(row, f"{what}: time", "s", tuple(times), must=must[0],
-               note="hello answered (its log) until roots are equal and a write to it is on disk"),
+               note="hello answered (its log) until checksums match and a write to it is on disk"),
         Figure(row, f"{what}: bytes received", "MB", tuple(megabytes), must=must[1],
                note="TCP payload received by its sockets, as `ss` counts it"),
         Figure(row, f"{what}: its peak memory", "MiB", tuple(peaks)),
@@ -74,7 +74,7 @@ def _join(lot: Lot, name: str, held: list[Node], probe: Row) -> tuple[float, int
     joiner = lot.start(name)
     client = joiner.connect()
     in_sync(client, members, FILL_S)
-    equal_roots([client, held[0].connect()])
+    equal_checksums([client, held[0].connect()])
     ask(client, "track", {"plate": probe[1], "gate": probe[2], "request": probe[4]})
     ended_s = time.time()
     payload = sockets.received(sockets.ends(), joiner)

@@ -251,7 +251,7 @@ class ScriptedCluster:
     def _pull(self, number: int) -> None:
         shared, lot = self.node._shared, self.node.lot
         assert lot is not None
-        pull = Pull(1, lot, shared.context_wire(), None, shared.replica.shown_root())
+        pull = Pull(1, lot, shared.context_wire(), None, shared.replica.shown_checksum())
         self._deliver(number, pull, self._route(number))
 
     def _answer(self, sent: Send) -> None:
@@ -266,7 +266,7 @@ class ScriptedCluster:
         if isinstance(message, Hello):
             answer = self._hello(asked, answer=True)
         elif isinstance(message, Pull):
-            held = (message.context, message.durable, message.root)
+            held = (message.context, message.durable, message.checksum)
             answer = PullReply(message.nonce, message.lot, (), False, False, *held)
         if answer is not None:
             self._after(1, lambda: self._deliver(asked, answer, sent.to))

@@ -26,7 +26,7 @@ from parkingd.storage.history.counts_table import put_counted_seq
 from parkingd.storage.history.journal_table import greatest_seq, insert_lines
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Figure
-from tools.bench.processes import CLUSTER, Lot, Node, equal_roots, in_sync
+from tools.bench.processes import CLUSTER, Lot, Node, equal_checksums, in_sync
 
 DAYS: Final = 30
 CARS_A_DAY: Final = 5_000
@@ -94,7 +94,7 @@ def _fill(cars_a_day: int) -> Fill:
         in_sync(joiner, 2)
         enters_ms = _enter_until_copied(source, joiner)
         cpu_s = sum(ann.cpu_s()) - before_s + sum(bob.cpu_s())
-        equal_roots([source, joiner])
+        equal_checksums([source, joiner])
         if _totals(joiner) != _totals(source):
             raise BenchError("the counts differ after the copy")
         return Fill(cpu_s, sorted(enters_ms), bob.peak_rss_bytes() / 2**20)

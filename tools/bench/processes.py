@@ -177,16 +177,16 @@ def in_sync(client: ControlClient, members: int, timeout_s: float = 60.0) -> Non
         raise BenchError(f"{client.node} is not in sync: {answer['conditions']}")
 
 
-def root_of(client: ControlClient) -> str:
+def checksum_of(client: ControlClient) -> str:
     """The hash of the resolved state."""
     return str(ask(client, "status")["root"])
 
 
-def equal_roots(clients: list[ControlClient], timeout_s: float = 30.0) -> float:
-    """Wait until all roots are equal. Returns the `time.time` at which they were."""
+def equal_checksums(clients: list[ControlClient], timeout_s: float = 30.0) -> float:
+    """Wait until all checksums are equal. Returns the `time.time` at which they were."""
     until_s = time.monotonic() + timeout_s
-    while len({root_of(client) for client in clients}) > 1:
+    while len({checksum_of(client) for client in clients}) > 1:
         if time.monotonic() > until_s:
-            raise BenchError("the roots are still unequal")
+            raise BenchError("the checksums are still unequal")
         time.sleep(POLL_S / 4)
     return time.time()

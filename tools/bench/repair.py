@@ -3,7 +3,7 @@
 A routing rule in a private network namespace drops only the push from A to C (`ip rule ...
 blackhole` for the two ports of that connection). Then d entries are recorded on A, and the next
 anti-entropy round delivers them. The figure is the TCP payload on C's request connections, both
-ways, from before the first entry until the roots are equal, minus the idle traffic of an equal
+ways, from before the first entry until the checksums are equal, minus the idle traffic of an equal
 period. The rule is then removed, and the next d is measured once TCP has retransmitted its backlog.
 
 This module runs itself again inside the namespace (`unshare`), which needs root or user namespaces.
@@ -26,7 +26,7 @@ from tests import ROOT
 from tools.bench import sockets
 from tools.bench.cars import ask, batches, begin_wait, cars, end_wait, record
 from tools.bench.figures import BenchError, Figure, Unavailable
-from tools.bench.processes import POLL_S, Lot, Node, equal_roots
+from tools.bench.processes import POLL_S, Lot, Node, equal_checksums
 from tools.bench.sockets import Ports
 
 CARS: Final = 100_000
@@ -154,7 +154,7 @@ def run_inside(runs: int, *, quick: bool) -> list[Figure]:
         rows = cars(0)
         inside = CARS_QUICK if quick else CARS
         record([clients[0]], batches(rows, inside))
-        equal_roots(clients)
+        equal_checksums(clients)
         routers = _router_ports(ann, [node.name for node in nodes])
         meter = _Meter(cid, set(routers.values()))
         _settle(meter)
@@ -169,12 +169,12 @@ def run_inside(runs: int, *, quick: bool) -> list[Figure]:
                     wait = begin_wait(clients[2], inside, REPAIR_S)
                     record([clients[0]], [list(islice(rows, n)) for n in _parts(d)])
                     end_wait(clients[2], wait, REPAIR_S)
-                    equal_roots([clients[0], clients[2]], REPAIR_S)
+                    equal_checksums([clients[0], clients[2]], REPAIR_S)
                     took_s = time.monotonic() - begun
                     payload = meter.read() - before - idle_rate * took_s
                 kilobytes[d].append(payload / 1000)
                 seconds[d].append(took_s)
-                equal_roots(clients)
+                equal_checksums(clients)
     note = f"request connections of C, both ways; {idle_rate:.0f} B/s idle subtracted"
     return [
         *(
@@ -183,7 +183,7 @@ def run_inside(runs: int, *, quick: bool) -> list[Figure]:
             for d in SIZES
         ),
         *(
-            Figure("repair", f"repair, d = {d:,}: first entry until roots are equal", "s",
+            Figure("repair", f"repair, d = {d:,}: first entry until checksums are equal", "s",
                    tuple(seconds[d]), note="the next anti-entropy is at most 2 s away" * (d == 1))
             for d in SIZES
         ),

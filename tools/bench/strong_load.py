@@ -17,7 +17,7 @@ from parkingd.client.control.client import Trouble
 from tools.bench.cars import Row, ask, batches, cars, record
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import GATES, arrival
-from tools.bench.processes import Node, equal_roots
+from tools.bench.processes import Node, equal_checksums
 from tools.bench.strong_site import MODES, both_modes
 from tools.bench.traffic import PAUSE_S, REQUEST_S
 
@@ -110,7 +110,7 @@ def _imports(runs: int, count: int) -> list[Figure]:
         begun_s = time.monotonic()
         record([nodes[0].connect()], requests)
         took_s[mode].append(time.monotonic() - begun_s)
-        equal_roots([node.connect() for node in nodes])
+        equal_checksums([node.connect() for node in nodes])
 
     _in_both(runs, bring)
     return [

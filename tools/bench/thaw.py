@@ -1,7 +1,8 @@
 """Thaw: a node is frozen (SIGSTOP) while another imports 100,000 cars, and then catches up.
 
-Time runs from SIGCONT until all nodes show the same root. The node stays frozen for five minutes.
-By then the others have counted their journals, so only its own catching up needs the processor.
+Time runs from SIGCONT until all nodes show the same checksum. The node stays frozen for five
+minutes. By then the others have counted their journals, so only its own catching up needs the
+processor.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from typing import Final
 from tests.support.harness import frozen
 from tools.bench.cars import batches, cars, record, wait_until_counted
 from tools.bench.figures import Figure
-from tools.bench.processes import Lot, equal_roots, processor_s
+from tools.bench.processes import Lot, equal_checksums, processor_s
 
 CARS: Final = 100_000
 CARS_QUICK: Final = 20_000
@@ -39,7 +40,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
                 time.sleep(max(0, thaw_s - time.monotonic()))
                 before_s = processor_s(sleeper.pid)
             begun_s = time.time()
-            took.append(equal_roots(clients, WAIT_S) - begun_s)
+            took.append(equal_checksums(clients, WAIT_S) - begun_s)
             used.append(processor_s(sleeper.pid) - before_s)
     what = f"a node that was frozen during an import of {count:,}"
     return [

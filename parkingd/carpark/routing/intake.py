@@ -71,8 +71,8 @@ from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.outbox import draining, storage_failure
+from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.decommissioning import Decommissioning
-from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
 
 WAITING_MAX: Final = 1_024
@@ -100,7 +100,7 @@ class Intake:
         rereads: Rereads,
         recording: Recording,
         passages: PassageRecording,
-        roots: Roots,
+        checksum_polls: ChecksumPolls,
         snapshots: Snapshots,
         may_mint: Callable[[Now], bool],
         may_know_requests: Callable[[], bool],
@@ -122,7 +122,7 @@ class Intake:
         self._leaving = leaving
         self._reports = reports
         self._repairs = Repairs(shared, reports)
-        self._roots = roots
+        self._checksum_polls = checksum_polls
         self._snapshots = snapshots
         self._may_mint = may_mint
         self._may_know_requests = may_know_requests
@@ -282,7 +282,7 @@ class Intake:
         elif isinstance(command, AccessRead):
             replies.answer(handle, listed(self._access.current(), command), is_read=True)
         elif isinstance(command, ReadDigest):
-            self._roots.ask(handle, now)
+            self._checksum_polls.ask(handle, now)
         elif isinstance(answer := self._read(command, now), Iterator):
             pages = iter(list(answer)) if self._shared.is_strong else answer  # One point in time.
             replies.when_decided(partial(self._start_pagination, handle, pages))

@@ -211,7 +211,7 @@ class LaneComputers:
                 )
 
     def root(self) -> str:
-        """The root (state checksum) of all replicas. Raises Unexpected if they do not converge."""
+        """The state checksum of all replicas. Raises Unexpected if they do not converge."""
         until_s = time.monotonic() + AGREE_S_MAX
         while True:
             digest = self.call(NAMES[0], "digest", {})

@@ -44,5 +44,5 @@ def _cells(row: Replica, replicas: ReplicaList) -> list[str]:
     for origin in replicas.origins:
         lack = f" -{row.missing[origin]}" if origin in row.missing else ""
         vector.append(f"{row.vector.get(origin, '?')}{lack}")
-    root = row.root[:8] if row.root else "-"
-    return [row.name, *vector, words.state_of(row), words.age_words(row.age_s), root]
+    checksum = row.root[:8] if row.root else "-"
+    return [row.name, *vector, words.state_of(row), words.age_words(row.age_s), checksum]

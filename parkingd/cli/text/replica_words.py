@@ -45,8 +45,8 @@ def headline(replicas: ReplicaList, isolated_s: Mapping[str, float]) -> str:
         return ", ".join(_sentence(row, isolated_s.get(row.name)) for row in troubled)
     if len(replicas) == 1:
         return "no other node"
-    roots = {row.root for row in replicas}
-    if len(roots) == 1 and None not in roots:
+    checksums = {row.root for row in replicas}
+    if len(checksums) == 1 and None not in checksums:
         return f"all {len(replicas)} equal"
     return f"all {len(replicas)} have every event"
 

@@ -1,7 +1,7 @@
 """Health concerns: what looks wrong, for how long, and what an operator can do. Pure.
 
 The node decides what is a fault, and the dashboard shows each of its warnings at once. Two other
-concerns are normally transient: the node waits for something, or the state checksums (roots) of the
+concerns are normally transient: the node waits for something, or the state checksums of the
 replicas differ. These two call for an operator only after a grace period.
 """
 
@@ -17,13 +17,13 @@ from parkingd.protocol.api.verdict import WAITING, verdict_of
 GRACE_S: Final = 10.0
 """The default grace period. A restarting daemon is usually back within 5 s."""
 
-ROOTS_GRACE_S: Final = 30.0
-"""The grace period for differing roots. Under constant traffic they differ in about every second
-poll, so one of 15 consecutive polls finds them equal unless something is wrong.
+CHECKSUMS_GRACE_S: Final = 30.0
+"""The grace period for differing checksums. Under constant traffic they differ in about every
+second poll, so one of 15 consecutive polls finds them equal unless something is wrong.
 """
 
-ROOTS: Final = "roots"
-"""The key of the concern about differing roots."""
+CHECKSUMS: Final = "checksums"
+"""The key of the concern about differing checksums."""
 
 
 class Concern(NamedTuple):
@@ -68,9 +68,9 @@ def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
         yield Concern(WAITING, verdict.text, check)
 
 
-def of_roots(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
-    """A concern if the state checksums (roots) of the replicas differ."""
+def of_checksums(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
+    """A concern if the state checksums of the replicas differ."""
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
         text = f"the replica of {names} differs from the others"
-        yield Concern(ROOTS, text, "see panel 4", grace_s=ROOTS_GRACE_S, is_routine=True)
+        yield Concern(CHECKSUMS, text, "see panel 4", grace_s=CHECKSUMS_GRACE_S, is_routine=True)

@@ -39,8 +39,8 @@ NOW: Final = Moment(1_000.0, AT_MS)
 SPACES: Final = 100
 INSIDE: Final = 103
 
-_ROOT: Final = "8b7fdcc7f80d46a57adb59344f7f07fb"
-_OTHER_ROOT: Final = "5d31c20ab1e64f8f9a7f2b6c04e1d733"
+_CHECKSUM: Final = "8b7fdcc7f80d46a57adb59344f7f07fb"
+_OTHER_CHECKSUM: Final = "5d31c20ab1e64f8f9a7f2b6c04e1d733"
 
 _ARRIVALS: Final = (0, 1, 0, 1, 2, 1, 3, 2, 4, 3, 5, 4, 6, 5, 7, 6, 5, 6, 4, 5, 3, 4, 2, 3, 2, 1, 2)
 _DEPARTURES: Final = (1, 0, 0, 1, 0, 0, 1, 0, 1, 0, 0, 1, 0, 1, 1, 0, 2, 1, 2, 1, 2, 3, 2, 1, 2, 3)
@@ -221,9 +221,9 @@ def _replicas() -> Document:
     vector = {"gary": 2_044, "harry": 917, "larry": 1_390}
     missing = {"gary": 1, "larry": 1}
     current = {"member_state": "alive", "state": "current", "lacks": 0, "age_s": 0.0}
-    current |= {"root": _ROOT, "vector": vector}
+    current |= {"root": _CHECKSUM, "vector": vector}
     behind = {"member_state": "suspect", "state": "behind", "lacks": 2, "age_s": 2.1}
-    behind |= {"root": _OTHER_ROOT, "missing": missing}
+    behind |= {"root": _OTHER_CHECKSUM, "missing": missing}
     behind["vector"] = {origin: seq - missing.get(origin, 0) for origin, seq in vector.items()}
     rows = {"gary": current, "harry": behind, "larry": current}
     received: Counter[str] = Counter()

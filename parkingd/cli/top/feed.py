@@ -221,7 +221,7 @@ class Feed:
                 silent = [row.name for row in replicas if row.member_state in ("suspect", "dead")]
                 self._publish(Replicated(read_moment(), replicas, self._nodes.isolated_s(silent)))
             elif answer.code == CODE_USAGE:
-                return self._compare_roots(client)
+                return self._compare_checksums(client)
             elif _is_fatal(answer):
                 return answer
             self._stopping.wait(max(0.0, begun_s + COMPARE_S - time.monotonic()))
@@ -229,7 +229,7 @@ class Feed:
             self._compare_now.clear()
         return None
 
-    def _compare_roots(self, client: ControlClient) -> Trouble | None:
+    def _compare_checksums(self, client: ControlClient) -> Trouble | None:
         """Poll the digest of a daemon that lacks the verb `replicas`."""
         while not self._stopping.is_set():
             begun_s = time.monotonic()

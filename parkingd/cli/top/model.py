@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
-from parkingd.cli.top.concerns import Concern, of_roots, of_status
+from parkingd.cli.top.concerns import Concern, of_checksums, of_status
 from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
 from parkingd.client.answers import (
     Digest,
@@ -85,7 +85,7 @@ class Polled:
 
 @dataclass(frozen=True, slots=True)
 class Compared:
-    """The state checksums (roots) of all members, from a daemon that lacks the verb `replicas`."""
+    """The state checksums of all members, from a daemon that lacks the verb `replicas`."""
 
     at: Moment
     digest: Document
@@ -199,7 +199,7 @@ class Model:
     gates: tuple[Gate, ...] = ()
 
     groups: tuple[EqualNodes, ...] | None = None
-    """The groups of equal roots; None: not compared yet."""
+    """The groups of equal checksums; None: not compared yet."""
     silent: tuple[str, ...] = ()
     replicas: ReplicaList | None = None
     """None: not compared yet, or the daemon is too old."""
@@ -231,8 +231,8 @@ class Model:
     lost: Lost | None = None
     """Since when the daemon has been gone, and why."""
 
-    def root_of(self, name: str) -> str | None:
-        """The state checksum (root) of this member's replica, if the member has reported it."""
+    def checksum_of(self, name: str) -> str | None:
+        """The state checksum of this member's replica, if the member has reported it."""
         for group in self.groups or ():
             if name in group.nodes:
                 return group.root
@@ -305,7 +305,7 @@ class Model:
 
     def _found(self) -> Iterator[Concern]:
         yield from self.status_concerns
-        yield from of_roots(self.groups)
+        yield from of_checksums(self.groups)
 
 
 def after(model: Model, message: Message) -> Model:
@@ -313,7 +313,7 @@ def after(model: Model, message: Message) -> Model:
     following = _folded(model, message)
     if not isinstance(message, Polled | Compared | Replicated):
         return following
-    # A concern in the first poll may be as old as the daemon. Differing roots count from now.
+    # A concern in the first poll may be as old as the daemon. Differing checksums count from now.
     is_first = isinstance(message, Polled) and model.polled is None
     since_s = message.at.mono_s - (following.uptime_s if is_first else 0.0)
     noticed = {each.key: model.noticed.get(each.key, since_s) for each in following._found()}
@@ -357,7 +357,7 @@ def _replicated(model: Model, message: Replicated) -> Model:
     for row in replicas:
         if row.root is not None and row.member_state == "alive":
             names[row.root] = (*names.get(row.root, ()), row.name)
-    groups = tuple(EqualNodes(root=root, nodes=nodes) for root, nodes in names.items())
+    groups = tuple(EqualNodes(root=checksum, nodes=nodes) for checksum, nodes in names.items())
     digest = Digest(node=replicas.node, at=replicas.at, items=groups, unreachable=())
     return replace(_compared(model, digest), replicas=replicas, isolated_s=message.isolated_s)
 

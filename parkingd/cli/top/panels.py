@@ -13,7 +13,7 @@ from typing import Final, Generic, NamedTuple, TypeVar
 
 from parkingd.cli.text.event_words import ago
 from parkingd.cli.text.replica_words import path_words
-from parkingd.cli.top.concerns import ROOTS
+from parkingd.cli.top.concerns import CHECKSUMS
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, width_of
 from parkingd.cli.top.model import LOCAL, NO_EVENTS, STALE_AFTER_S, Model, Moment
 from parkingd.cli.top.reading import Event
@@ -165,10 +165,10 @@ def matches(text: str, words: Iterable[object]) -> bool:
     return not wanted or any(wanted in str(word).casefold() for word in words if word is not None)
 
 
-def do_roots_differ(model: Model) -> bool:
-    """Whether the state checksums (roots) of the replicas have differed for longer than events in
+def do_checksums_differ(model: Model) -> bool:
+    """Whether the state checksums of the replicas have differed for longer than events in
     transit can explain."""
-    return any(concern.key == ROOTS for concern in model.concerns())
+    return any(concern.key == CHECKSUMS for concern in model.concerns())
 
 
 def path_style(path: str) -> str:
@@ -190,10 +190,10 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen.sort(key=_member_order(ui.sort_of(Panel.MEMBERS), model.node))
     usual = model.groups[0].root if model.groups else None
     late_s = model.age_s(now) or 0.0
-    is_lasting = do_roots_differ(model)
+    is_lasting = do_checksums_differ(model)
 
-    def root(member: Member) -> Part:
-        found = model.root_of(member.name)
+    def checksum(member: Member) -> Part:
+        found = model.checksum_of(member.name)
         if found is None:
             return "-", "dim"
         return found[:8], "bad" if found != usual and is_lasting else "dim"
@@ -214,7 +214,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
             "trip ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", 46, right=True
         ),
         Column("gates", 5, lambda m: str(m.gates), right=True),
-        Column("root", 8, root, from_width=56),
+        Column("root", 8, checksum, from_width=56),
         Column("version", 9, lambda m: (m.version, "dim"), from_width=76),
         Column("address", 21, lambda m: (m.address or "", "dim"), from_width=96),
         Column("incarnation", 13, lambda m: (str(m.incarnation), "dim"), from_width=112),

@@ -12,7 +12,7 @@ from parkingd.cli.text import replica_words as words
 from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.ink import Line, Part, line, width_of
 from parkingd.cli.top.model import UNKNOWN, Model, Moment
-from parkingd.cli.top.panels import Drawing, do_roots_differ, fixed, matches, path_style
+from parkingd.cli.top.panels import Drawing, do_checksums_differ, fixed, matches, path_style
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.cli.top.vectors import vectors
 from parkingd.client.answers import ReplicaList
@@ -39,7 +39,7 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return Drawing(UNKNOWN, None, fixed([]))
     answer = model.replicas
     if answer is None or not answer.items:
-        return _groups_of_roots(model, ui)
+        return _groups_of_checksums(model, ui)
     table = vectors(answer, width, ui.glyphs)
     wanted = ui.filter_of(Panel.REPLICAS)
     chosen = [
@@ -110,11 +110,11 @@ def _deliveries(answer: ReplicaList) -> list[Line]:
     ]
 
 
-def _groups_of_roots(model: Model, ui: Ui) -> Drawing:
+def _groups_of_checksums(model: Model, ui: Ui) -> Drawing:
     """The panel for a daemon that lacks the verb `replicas`."""
     if model.groups is None:
         return Drawing("not compared yet", None, fixed([]))
-    other, other_style = ("differs", "bad") if do_roots_differ(model) else ("syncing", "dim")
+    other, other_style = ("differs", "bad") if do_checksums_differ(model) else ("syncing", "dim")
     groups = [
         (other, other_style, group.root, group.nodes)
         if at
@@ -126,14 +126,14 @@ def _groups_of_roots(model: Model, ui: Ui) -> Drawing:
     rows = [
         line(
             (f"{len(nodes)} {kind}".ljust(LABEL_WIDTH), style),
-            (f"{root[:8]} ", "dim"),
+            (f"{checksum[:8]} ", "dim"),
             ", ".join(nodes),
         )
-        for kind, style, root, nodes in groups
-        if matches(ui.filter_of(Panel.REPLICAS), (kind, root, *nodes))
+        for kind, style, checksum, nodes in groups
+        if matches(ui.filter_of(Panel.REPLICAS), (kind, checksum, *nodes))
     ]
     if len(model.groups) > 1:
-        summary = "not all equal" if do_roots_differ(model) else "syncing"
+        summary = "not all equal" if do_checksums_differ(model) else "syncing"
     elif model.silent:
         summary = f"{len(model.silent)} silent"
     else:

@@ -54,13 +54,15 @@ def vectors(replicas: ReplicaList, width: int, glyphs: Glyphs) -> Vectors:
     """The table for a panel of this width."""
     state = _Column("STATE", [[_state(row)] for row in replicas], STATE_WIDTH_MIN)
     age = _Column("AS OF", [[_age(row)] for row in replicas], AGE_WIDTH_MIN)
-    root = _Column("ROOT", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8)
+    checksum = _Column(
+        "ROOT", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8
+    )
     names = _Column(CORNER, [[_mark(row, replicas), (row.name, "strong")] for row in replicas])
     numbered = _numbered_names(replicas, glyphs)
     by_name = [_seqs(it, words.origin_title(it, replicas), replicas) for it in replicas.origins]
     by_number = [_seqs(it, _short_title(it, replicas), replicas) for it in replicas.origins]
     forms = (
-        ([names, *by_name, state, age, root], 2, ""),
+        ([names, *by_name, state, age, checksum], 2, ""),
         ([names, *by_name, state, age], 2, ""),
         ([names, *by_name, state, age], 1, ""),
         ([numbered, *by_number, state, age], 1, _legend("each column is an origin", replicas)),

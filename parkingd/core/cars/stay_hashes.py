@@ -1,4 +1,4 @@
-"""The contribution of the visible stays to the root (the state checksum).
+"""The contribution of the visible stays to the state checksum.
 
 The hashes of the stays are added, so the order does not matter, and an entry or an exit updates the
 sums without a scan.
@@ -31,7 +31,7 @@ class StaySums:
     """Two sums of 128-bit hashes over a set of stays."""
 
     identities: int = 0
-    """The sum over dot, time, gate and plate. The root of level 4 has only this sum."""
+    """The sum over dot, time, gate and plate. The checksum of level 4 has only this sum."""
     details: int = 0
     """The sum over the fields of `identities`, and also the cause and the extra."""
 

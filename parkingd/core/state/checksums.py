@@ -1,8 +1,8 @@
 """The checksums by which nodes compare their states.
 
-The *root* covers the visible stays and the lot metadata. The list of known plates has a checksum of
-its own, because it cannot be compared while an erasure is under way. Exit marks and remembered
-requests are in neither: each node discards them at its own time.
+The *state checksum* covers the visible stays and the lot metadata. The list of known plates has a
+checksum of its own, because it cannot be compared while an erasure is under way. Exit marks and
+remembered requests are in neither: each node discards them at its own time.
 
 Both hash the canonical encoding (`core.events.canonical`). While the roster has a member below
 level 5, all nodes compute the checksums of level 4 instead. Such a member cannot run beside this
@@ -26,10 +26,10 @@ from parkingd.core.events.kinds import Claim, Found, Freeze, Join, Seal, Setting
 from parkingd.core.lot.levels import LEVEL_OF_EXPLICIT_CHECKSUMS, lot_level
 from parkingd.core.lot.metadata import LotMetadata
 
-ROOT_BYTES: Final = 16
+CHECKSUM_BYTES: Final = 16
 
 _LEVEL_4_SETTING_FIELDS: Final = 3
-"""The number of leading fields of a setting that the root of level 4 covers."""
+"""The number of leading fields of a setting that the checksum of level 4 covers."""
 
 
 class _MetadataSummary:
@@ -85,23 +85,23 @@ class Checksums:
     def _is_explicit(self) -> bool:
         return self._summary.level >= LEVEL_OF_EXPLICIT_CHECKSUMS
 
-    def root(self) -> bytes:
+    def state_checksum(self) -> bytes:
         """The checksum of the visible stays and the lot metadata, in the form for the lot's feature
         level."""
         if not self._is_explicit:
-            return self.level_4_root()
-        return _hash([self.snapshot_root(), self._summary.joins])
+            return self.level_4_checksum()
+        return _hash([self.snapshot_checksum(), self._summary.joins])
 
-    def level_4_root(self) -> bytes:
-        """`root` as nodes of level 4 compute it."""
-        identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
+    def level_4_checksum(self) -> bytes:
+        """`state_checksum` as nodes of level 4 compute it."""
+        identities = self._stays.sums.identities.to_bytes(CHECKSUM_BYTES, "big")
         return _hash([identities, self._summary.of_level_4])
 
-    def snapshot_root(self) -> bytes:
+    def snapshot_checksum(self) -> bytes:
         """The state checksum with which a node verifies a snapshot. It omits the members' join
         events, because the sender may lack the join event of the receiver."""
-        identities = self._stays.sums.identities.to_bytes(ROOT_BYTES, "big")
-        details = self._stays.sums.details.to_bytes(ROOT_BYTES, "big")
+        identities = self._stays.sums.identities.to_bytes(CHECKSUM_BYTES, "big")
+        details = self._stays.sums.details.to_bytes(CHECKSUM_BYTES, "big")
         return _hash([identities, details, self._summary.without_joins])
 
     def of_list(self) -> int:
@@ -109,13 +109,13 @@ class Checksums:
         plates = self._plate_list
         return plates.checksum if self._is_explicit else plates.level_4_checksum
 
-    def combined(self, root: bytes, list_checksum: int | None) -> bytes:
-        """Combine a node's root (state checksum) and list checksum into the one checksum that
+    def combined(self, state_checksum: bytes, list_checksum: int | None) -> bytes:
+        """Combine a node's state checksum and list checksum into the one checksum that
         `status` and `digest` show."""
         if list_checksum is None or not self._is_explicit:
-            return root
-        return _hash([root, list_checksum.to_bytes(8, "big")])
+            return state_checksum
+        return _hash([state_checksum, list_checksum.to_bytes(8, "big")])
 
 
 def _hash(parts: Iterable[bytes]) -> bytes:
-    return blake2b(b"".join(parts), digest_size=ROOT_BYTES).digest()
+    return blake2b(b"".join(parts), digest_size=CHECKSUM_BYTES).digest()

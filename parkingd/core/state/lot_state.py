@@ -444,28 +444,27 @@ class LotState:
         """
         return all(origin in self.metadata.released for origin in self.context.intervals)
 
-    # --- root ----------------------------------------------------------------------------
+    # --- checksum ----------------------------------------------------------------------------
 
-    def is_root_comparable(self) -> bool:
-        """Whether every intact replica with the same events has the same root (state checksum).
+    def is_checksum_comparable(self) -> bool:
+        """Whether every intact replica with the same events has the same state checksum.
         That may not hold while an unknown event is stored, or a stay with an erased plate has
         arrived before the erasure itself."""
-        return self.unknown.is_root_complete and not self.stays.awaits_erasure()
+        return self.unknown.is_checksum_complete and not self.stays.awaits_erasure()
 
-    def root(self) -> bytes:
+    def checksum(self) -> bytes:
         """The 16-byte checksum of the visible stays and the lot metadata: see `checksums`."""
-        return self.checksums.root()
+        return self.checksums.state_checksum()
 
     def list_checksum(self) -> int | None:
-        """The checksum of the list of known plates, which the state checksum `root` does not cover.
-        None while an erasure may have dropped entries elsewhere that it has not dropped here, or
-        the reverse."""
+        """The checksum of the list of known plates, which `checksum` does not cover. None while an
+        erasure may have dropped entries elsewhere that it has not dropped here, or the reverse."""
         is_pending = self._capped_erasures or self._awaited_erasures.difference(self.stays.erased)
         return None if is_pending else self.checksums.of_list()
 
     def combined_checksum(self) -> bytes:
         """The checksum that `status` and `digest` show: see `Checksums.combined`."""
-        return self.checksums.combined(self.root(), self.list_checksum())
+        return self.checksums.combined(self.checksum(), self.list_checksum())
 
     # --- snapshots -----------------------------------------------------------------------
 

@@ -14,10 +14,10 @@ from parkingd.core.cars.stay_table import UnsavedChanges
 from parkingd.core.events.records import KIND, UnknownRecord, dot_of
 from parkingd.core.time.ids import Dot
 
-KIND_OUTSIDE_ROOT_MIN: Final = 64
-"""Event kinds from this number on change nothing that the root (the state checksum) covers: no
+KIND_OUTSIDE_CHECKSUM_MIN: Final = 64
+"""Event kinds from this number on change nothing that the state checksum covers: no
 visible stay, join, founding, setting or claim. A node that holds an unknown event of a lower kind
-does not compare roots, because its root lacks the effect of that event."""
+does not compare checksums, because its checksum lacks the effect of that event."""
 
 
 class UnknownEvents:
@@ -27,22 +27,22 @@ class UnknownEvents:
         self.events: dict[Dot, UnknownRecord] = {}
         """The events by their dot; read only."""
         self._unsaved = unsaved
-        self._in_root = 0
-        """The number of stored events with a kind below `KIND_OUTSIDE_ROOT_MIN`."""
+        self._in_checksum = 0
+        """The number of stored events with a kind below `KIND_OUTSIDE_CHECKSUM_MIN`."""
 
     @property
-    def is_root_complete(self) -> bool:
-        """Whether the root (state checksum) covers all stored events that it should. It does not if
+    def is_checksum_complete(self) -> bool:
+        """Whether the state checksum covers all stored events that it should. It does not if
         this node stores an event that only a later version can apply and include."""
-        return not self._in_root
+        return not self._in_checksum
 
     def add(self, unread: UnknownRecord, *, save: bool = True) -> None:
         """Store an event."""
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
-        if unread[KIND] < KIND_OUTSIDE_ROOT_MIN:
-            self._in_root += 1
+        if unread[KIND] < KIND_OUTSIDE_CHECKSUM_MIN:
+            self._in_checksum += 1
         if save:
             self._unsaved.dropped.pop(dot, None)
             self._unsaved.records.append(unread)
@@ -52,7 +52,7 @@ class UnknownEvents:
         unread = self.events.pop(dot, None)
         if unread is None:
             return False
-        if unread[KIND] < KIND_OUTSIDE_ROOT_MIN:
-            self._in_root -= 1
+        if unread[KIND] < KIND_OUTSIDE_CHECKSUM_MIN:
+            self._in_checksum -= 1
         self._unsaved.dropped[dot] = None
         return True

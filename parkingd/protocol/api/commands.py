@@ -203,7 +203,7 @@ class ReadStatus:
 
 @dataclass(frozen=True, slots=True)
 class ReadDigest:
-    """Ask every member for its root (state checksum)."""
+    """Ask every member for its state checksum."""
 
 
 @dataclass(frozen=True, slots=True)

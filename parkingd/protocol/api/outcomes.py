@@ -419,7 +419,7 @@ class DigestGroup:
 
 @dataclass(frozen=True, slots=True)
 class Digest:
-    """The state checksums (roots) of all members, and the members that did not answer."""
+    """The state checksums of all members, and the members that did not answer."""
 
     items: tuple[DigestGroup, ...]
     unreachable: tuple[str, ...]

@@ -156,7 +156,7 @@ class NodeSettings:
     gap_wait_ms_max: int = 50
     """Jitter before a gap is requested: reordered messages close most gaps by themselves."""
     request_timeout_ms: int = 1_000
-    """A pull, a gap request or a root query times out after this long."""
+    """A pull, a gap request or a checksum query times out after this long."""
     hello_retry_ms: int = 500
     """The backoff between hellos to a silent candidate. It doubles up to ``hello_retry_ms_max``."""
     hello_retry_ms_max: int = 5_000

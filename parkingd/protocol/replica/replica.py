@@ -507,11 +507,11 @@ class Replica:
         context.vector[self.id] = self.durable_seq
         return context
 
-    def shown_root(self) -> bytes | None:
+    def shown_checksum(self) -> bytes | None:
         """The state checksum that belongs to `shown_context`. None while the state has local events
         that are not on disk, or may differ from an intact replica with the same events."""
-        is_shown = self.durable_seq == self.own_seq and self.state.is_root_comparable()
-        return self.state.root() if is_shown and not self.is_incomplete else None
+        is_shown = self.durable_seq == self.own_seq and self.state.is_checksum_comparable()
+        return self.state.checksum() if is_shown and not self.is_incomplete else None
 
     @property
     def is_incomplete(self) -> bool:

@@ -1,9 +1,9 @@
 """What a node does about a member that has the same events but another state.
 
-After `DIFFERING_MS` the node warns, and the nodes vote (`roots`). A node that loses the vote
-repairs itself from the snapshot of a winner. That repair keeps the fields which only the loser has,
-such as holders that version 0.3.0 has dropped at the other nodes. So if the difference lasts, a
-winner requests the loser's snapshot, and takes only such fields from it.
+After `DIFFERING_MS` the node warns, and the nodes vote (`checksum_polls`). A node that loses the
+vote repairs itself from the snapshot of a winner. That repair keeps the fields which only the loser
+has, such as holders that version 0.3.0 has dropped at the other nodes. So if the difference lasts,
+a winner requests the loser's snapshot, and takes only such fields from it.
 
 Snapshots are expensive, and some differences cannot be repaired. So each snapshot that leaves a
 difference doubles the wait for the next one (docs/internals/replication.md#repair).
@@ -19,7 +19,7 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member
-from parkingd.protocol.replication.roots import Roots
+from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.snapshots import Repair, Snapshots
 
 DIFFERING_MS: Final = 10_000
@@ -37,9 +37,11 @@ BACKOFF_MS_MAX: Final = 600_000
 class Divergence:
     """Tracks the members whose checksums differ, and starts the repairs."""
 
-    def __init__(self, shared: NodeContext, roots: Roots, snapshots: Snapshots) -> None:
+    def __init__(
+        self, shared: NodeContext, checksum_polls: ChecksumPolls, snapshots: Snapshots
+    ) -> None:
         self._shared = shared
-        self._roots = roots
+        self._checksum_polls = checksum_polls
         self._snapshots = snapshots
         self._since_ms: dict[str, int] = {}
         """The members whose checksums differed at an equal context and have not matched since, with
@@ -68,7 +70,7 @@ class Divergence:
         if now.mono_ms >= self._next_repair_ms:
             shared.counters["divergences"] += 1
             shared.outbox.notice(Level.ERROR, "replicas_differ", member=member.name)
-            self._roots.vote(partial(self._conclude, member.name, age_ms, now), now)
+            self._checksum_polls.vote(partial(self._conclude, member.name, age_ms, now), now)
 
     def _conclude(
         self, other: str, age_ms: int, now: Now, winners: list[str], is_tie: bool

@@ -11,8 +11,8 @@ then sends back the events that the member lacks, so an exchange takes one round
 
 A receiver adds to its context only the dots of the events that it receives, never the accompanying
 version vector. The vectors serve three other purposes: they show which events to send back, which
-events the peer has on disk (for log truncation), and, when two are equal, that the roots (state
-checksums) must be equal too.
+events the peer has on disk (for log truncation), and, when two are equal, that the state checksums
+must be equal too.
 """
 
 from __future__ import annotations
@@ -112,7 +112,7 @@ class ReplicationListener(Protocol):
     def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
         """A full exchange has ended; ``theirs`` is what the member's disk holds."""
 
-    def on_roots_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
+    def on_checksums_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
         """This member has the same context, so its checksums should be the same too."""
 
 
@@ -304,7 +304,7 @@ class Replication:
                 shared.lot,
                 shared.context_wire(),
                 self._durable_wire(),
-                self._root(),
+                self._checksum(),
                 self._listener.shares_for(member.name),
             ),
         )
@@ -315,9 +315,9 @@ class Replication:
             return None
         return to_wire(CausalContext(dict(replica.durable_vector)))
 
-    def _root(self) -> bytes | None:
+    def _checksum(self) -> bytes | None:
         replica = self._shared.replica
-        return replica.shown_root() if replica.state.is_contiguous() else None
+        return replica.shown_checksum() if replica.state.is_contiguous() else None
 
     def receive_pull(self, sender: Sender, pull: Pull, now: Now) -> None:
         """Answer a pull with the events that the peer lacks."""
@@ -326,15 +326,17 @@ class Replication:
             return
         theirs = from_wire(pull.context)
         self._note_context(sender, theirs, pull.durable)
-        self._note_held(sender, ContextReport(theirs, pull.root, None, now.mono_ms))
+        self._note_held(sender, ContextReport(theirs, pull.checksum, None, now.mono_ms))
         self._listener.on_shares(sender.name, pull.shares, is_synced=False)
         shown = shared.replica.shown_context()
         context = to_wire(shown)
         durable = self._durable_wire()
-        root = self._root()
+        checksum = self._checksum()
         shares = self._listener.shares_for(sender.name)
-        reply = PullReply(pull.nonce, shared.lot, (), False, False, context, durable, root, shares)
-        if root is not None and theirs == shown:
+        reply = PullReply(
+            pull.nonce, shared.lot, (), False, False, context, durable, checksum, shares
+        )
+        if checksum is not None and theirs == shown:
             reply = reply._replace(list_checksum=shared.replica.state.list_checksum())
         if not self.is_paused and not theirs.covers(shown):
             runs, more, behind = shared.replica.log.missing_runs(shown, theirs, _run_bytes(reply))
@@ -354,7 +356,9 @@ class Replication:
         member.rtt_ms = float(now.mono_ms - asked_ms)
         theirs = from_wire(reply.context)
         self._note_context(sender, theirs, reply.durable)
-        self._note_held(sender, ContextReport(theirs, reply.root, reply.list_checksum, now.mono_ms))
+        self._note_held(
+            sender, ContextReport(theirs, reply.checksum, reply.list_checksum, now.mono_ms)
+        )
         self._listener.on_shares(member.name, reply.shares, is_synced=False)
         if self.is_paused:
             return
@@ -389,7 +393,7 @@ class Replication:
             if not shared.replica.is_join_known and self._next_sync_ms is not None:
                 self._next_sync_ms = min(self._next_sync_ms, now.mono_ms + JOIN_SYNC_MS)
         self._send_back(member, theirs, now)
-        self._compare_roots(member, theirs, reply, now)
+        self._compare_checksums(member, theirs, reply, now)
 
     def _on_short_log(self, member: Member, theirs: CausalContext, now: Now) -> None:
         """Handle a member whose log no longer has the missing events, perhaps because it has only
@@ -441,22 +445,22 @@ class Replication:
                 held.add_span(run.origin, run.first, run.last)
         self.pull_soon(member)
 
-    def _compare_roots(
+    def _compare_checksums(
         self, member: Member, theirs: CausalContext, reply: PullReply, now: Now
     ) -> None:
-        own = self._root()
-        if own is None or reply.root is None:
+        own = self._checksum()
+        if own is None or reply.checksum is None:
             return
         if theirs != self._shared.replica.state.context:
             return
         lists = {reply.list_checksum, self._shared.replica.state.list_checksum()} - {None}
-        are_equal = reply.root == own and len(lists) <= 1
-        self._listener.on_roots_compared(member, now, are_equal=are_equal)
+        are_equal = reply.checksum == own and len(lists) <= 1
+        self._listener.on_checksums_compared(member, now, are_equal=are_equal)
 
     def _note_held(self, sender: Sender, report: ContextReport) -> None:
         """Keep the member's report, and record how many of this node's events the member holds.
 
-        That number is taken only from a report with a root (state checksum), because only such a
+        That number is taken only from a report with a state checksum, because only such a
         report includes all of the member's own events.
         """
         member = self._shared.members.get(sender.name)
@@ -467,7 +471,7 @@ class Replication:
         if report.list_checksum is None and before is not None and before.context == theirs:
             report = report._replace(list_checksum=before.list_checksum)  # A pull has none.
         member.report = report
-        if report.root is not None:
+        if report.checksum is not None:
             member.reported_held = Acknowledgement(
                 held_seq=theirs.upto(self._shared.replica_id), head=theirs.upto(member.replica)
             )

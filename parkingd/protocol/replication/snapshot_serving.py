@@ -65,7 +65,7 @@ class Serving:
     """This node's last seq at the freeze. That event must be on disk before anything is sent."""
     header: SnapshotHeader
     payloads: Iterator[bytes]
-    root: bytes
+    checksum: bytes
     has_begun: bool = False
     """The header was sent."""
     sent: int = 0
@@ -156,8 +156,8 @@ class SnapshotServer:
             chunks = list(_packed(header.metadata, pack_metadata_chunk))
             header = replace(header, metadata=(), metadata_chunks=len(chunks))
             payloads = chain(chunks, payloads)
-        root = state.checksums.snapshot_root()
-        return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, root)
+        checksum = state.checksums.snapshot_checksum()
+        return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, checksum)
 
     def _begin(self, serving: Serving) -> None:
         serving.has_begun = True
@@ -207,7 +207,7 @@ class SnapshotServer:
 
 
 def _trailer_of(serving: Serving) -> SnapshotTrailer:
-    return SnapshotTrailer(serving.nonce, serving.sent, serving.header.records, serving.root)
+    return SnapshotTrailer(serving.nonce, serving.sent, serving.header.records, serving.checksum)
 
 
 _by_age: Final = itemgetter(ORIGIN, SEQ)

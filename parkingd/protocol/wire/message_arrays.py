@@ -64,8 +64,8 @@ CHUNK_COUNT: Final = integer(0, 2**20)
 RECORD_COUNT: Final = integer(0, 2**40)
 CODE: Final = text(NAME_LENGTH_MAX)
 PORT: Final = checked(parts.port)
-ROOT: Final = checked(parts.root)
-CHECKSUM: Final = optional(integer(0, CHECKSUM_MODULUS - 1))
+STATE_CHECKSUM: Final = checked(parts.checksum)
+LIST_CHECKSUM: Final = optional(integer(0, CHECKSUM_MODULUS - 1))
 OWNER: Final = checked(parts.owner)
 CONTEXT: Final = checked(parts.context_of, parts.context_fields)
 SHARES: Final = optional(checked(parts.shares))
@@ -132,13 +132,14 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     KIND_DELTA: layout(messages.Delta, 1, runs=RUNS),
     6: layout(
         messages.Pull, 5,
-        nonce=NONCE, lot=LOT, context=CONTEXT, durable=optional(CONTEXT), root=optional(ROOT),
-        shares=SHARES,
+        nonce=NONCE, lot=LOT, context=CONTEXT, durable=optional(CONTEXT),
+        checksum=optional(STATE_CHECKSUM), shares=SHARES,
     ),
     KIND_PULL_REPLY: layout(
         messages.PullReply, 8,
         nonce=NONCE, lot=LOT, runs=RUNS, more=BOOLEAN, behind=BOOLEAN, context=CONTEXT,
-        durable=optional(CONTEXT), root=optional(ROOT), shares=SHARES, list_checksum=CHECKSUM,
+        durable=optional(CONTEXT), checksum=optional(STATE_CHECKSUM), shares=SHARES,
+        list_checksum=LIST_CHECKSUM,
     ),
     8: layout(messages.Want, 1, spans=checked(parts.gaps, parts.gap_fields)),
     9: layout(messages.SnapshotRequest, 3, nonce=NONCE, lot=LOT, join_seq=SEQ),
@@ -155,12 +156,13 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     12: layout(messages.SnapshotAck, 2, nonce=NONCE, index=CHUNK_COUNT),
     13: layout(
         messages.SnapshotTrailer, 4,
-        nonce=NONCE, chunks=CHUNK_COUNT, records=RECORD_COUNT, root=ROOT,
+        nonce=NONCE, chunks=CHUNK_COUNT, records=RECORD_COUNT, checksum=STATE_CHECKSUM,
     ),
     14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=PROSE),
     15: layout(messages.RootQuery, 1, nonce=NONCE),
     16: layout(
-        messages.RootAnswer, 3, nonce=NONCE, root=ROOT, context=CONTEXT, list_checksum=CHECKSUM,
+        messages.RootAnswer, 3, nonce=NONCE, checksum=STATE_CHECKSUM, context=CONTEXT,
+        list_checksum=LIST_CHECKSUM,
     ),
     # Only version 0.1.0 sent the kind 17. Do not reuse it.
     18: layout(

@@ -299,9 +299,9 @@ class Pull(NamedTuple):
     context: ContextWire
     durable: ContextWire | None
     """The part of ``context`` that is on the sender's disk; None: all of it."""
-    root: bytes | None
-    """The root of the sender's state; None while the state holds events that ``context`` does not
-    name."""
+    checksum: bytes | None
+    """The checksum of the sender's state; None while the state holds events that ``context`` does
+    not name."""
     shares: Shares | None = None
     """How the sender divides the free spaces. None: the lot does not have the rule ``share``."""
 
@@ -320,7 +320,7 @@ class PullReply(NamedTuple):
     have them; otherwise it needs a snapshot."""
     context: ContextWire
     durable: ContextWire | None
-    root: bytes | None
+    checksum: bytes | None
     shares: Shares | None = None
     list_checksum: int | None = None
     """The checksum of the list of known plates. None: not comparable now."""
@@ -390,7 +390,7 @@ class SnapshotTrailer:
     nonce: int
     chunks: int
     records: int
-    root: bytes
+    checksum: bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -404,7 +404,8 @@ class SnapshotAbort:
 
 @dataclass(frozen=True, slots=True)
 class RootQuery:
-    """A request for the root (the state checksum) of a node."""
+    """A request for the state checksum of a node. Metrics have the class names as label values, so
+    this message and its answer keep their released names."""
 
     nonce: int
 
@@ -414,9 +415,9 @@ class RootAnswer:
     """The answer to a `RootQuery`."""
 
     nonce: int
-    root: bytes
+    checksum: bytes
     context: ContextWire
-    """The events that the root covers."""
+    """The events that the checksum covers."""
     list_checksum: int | None = None
     """The checksum of the list of known plates; None if it cannot be compared now."""
 

@@ -34,7 +34,7 @@ from parkingd.protocol.wire.messages import (
     Whereabouts,
 )
 
-ROOT_BYTES_MAX: Final = 32
+CHECKSUM_BYTES_MAX: Final = 32
 ARRAY_LENGTH_MAX: Final = 4_096
 """The maximum length of any array in a frame: the number of replicas that a vector may name. Nested
 arrays then take at most 32 MB while they are decoded, whatever lengths the bytes declare."""
@@ -46,11 +46,11 @@ def port(value: object) -> int:
     return checks.integer(value, 0, PORT_MAX, "port")
 
 
-def root(value: object) -> bytes:
+def checksum(value: object) -> bytes:
     """The hash of a state."""
-    if type(value) is bytes and 1 <= len(value) <= ROOT_BYTES_MAX:
+    if type(value) is bytes and 1 <= len(value) <= CHECKSUM_BYTES_MAX:
         return value
-    raise checks.malformed("root")
+    raise checks.malformed("checksum")
 
 
 def shares(value: object) -> Shares:

@@ -83,8 +83,8 @@ gates = below(GATES_MAX)
 incarnations = below(INCARNATION_MAX)
 nonces = below(NONCE_MAX)
 ids16 = st.binary(min_size=16, max_size=16)
-checksums = st.none() | below(2**64 - 1)
-roots = st.binary(min_size=1, max_size=32)
+list_checksums = st.none() | below(2**64 - 1)
+state_checksums = st.binary(min_size=1, max_size=32)
 ports = below(65_535)
 plates = st.one_of(
     st.text(string.ascii_uppercase + string.digits, min_size=1, max_size=16),
@@ -513,7 +513,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.Goodbye: every_field(msg.Goodbye, numbers),
     msg.Delta: every_field(msg.Delta, runs),
     msg.Pull: every_field(
-        msg.Pull, nonces, ids16, contexts, st.none() | contexts, st.none() | roots, shares
+        msg.Pull, nonces, ids16, contexts, st.none() | contexts, st.none() | state_checksums, shares
     ),
     msg.PullReply: every_field(
         msg.PullReply,
@@ -524,9 +524,9 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
         contexts,
         st.none() | contexts,
-        st.none() | roots,
+        st.none() | state_checksums,
         shares,
-        checksums,
+        list_checksums,
     ),
     msg.Want: every_field(
         msg.Want,
@@ -558,11 +558,11 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     ),
     msg.SnapshotAck: every_field(msg.SnapshotAck, nonces, below(2**20)),
     msg.SnapshotTrailer: every_field(
-        msg.SnapshotTrailer, nonces, below(2**20), below(2**40), roots
+        msg.SnapshotTrailer, nonces, below(2**20), below(2**40), state_checksums
     ),
     msg.SnapshotAbort: every_field(msg.SnapshotAbort, nonces, texts),
     msg.RootQuery: every_field(msg.RootQuery, nonces),
-    msg.RootAnswer: every_field(msg.RootAnswer, nonces, roots, contexts, checksums),
+    msg.RootAnswer: every_field(msg.RootAnswer, nonces, state_checksums, contexts, list_checksums),
 }
 any_message = st.one_of(*messages.values())
 

@@ -51,9 +51,9 @@ def play(seed, batch_size):
             b.submit(ForgetPlate(plate))
         stage.pass_ms(dice.choice((0, 1, 500, 11_000)))
     stage.pass_ms(BATCH_DELAY_MS)
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
     assert sum(map(count_change, b.journal)) == b.node.state.inside
-    return a.replies, a.batches, a.journal, a.node.state.root(), a.node.state.stays.anomalies
+    return a.replies, a.batches, a.journal, a.node.state.checksum(), a.node.state.stays.anomalies
 
 
 @pytest.mark.parametrize("seed", range(12))

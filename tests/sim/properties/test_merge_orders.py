@@ -30,7 +30,7 @@ def test_the_expected_settings_win_after_a_merge(
     lanes = merge(situation(Clock(), CLOCKS[clock]), order)
     shown = [{key: value_of(lane.metadata, key) for key in EXPECTED[situation]} for lane in lanes]
     assert shown == [EXPECTED[situation]] * len(lanes)
-    assert len({lane.replica.state.root() for lane in lanes}) == 1
+    assert len({lane.replica.state.checksum() for lane in lanes}) == 1
 
 
 @pytest.mark.parametrize("clock", CLOCKS)

@@ -158,7 +158,7 @@ def test_applying_a_run_of_entries_equals_applying_each_event(
     assert at_once.state.stays.records() == one_by_one.state.stays.records()
     for name in ("requests", "early", "conflicts", "visible_count", "stay_count", "sums"):
         assert getattr(at_once.state.stays, name) == getattr(one_by_one.state.stays, name), name
-    assert at_once.state.root() == one_by_one.state.root()
+    assert at_once.state.checksum() == one_by_one.state.checksum()
     assert at_once.state.clock.last == one_by_one.state.clock.last
     assert list(at_once.log.entries()) == list(one_by_one.log.entries())
     assert at_once.take_batch() == one_by_one.take_batch()
@@ -238,4 +238,4 @@ def test_importing_a_batch_equals_importing_row_by_row(
     (at_once, *results), (row_by_row, *others) = boxes
     assert results == others
     assert journal_of(at_once) == journal_of(row_by_row)
-    assert at_once.node.state.root() == row_by_row.node.state.root()
+    assert at_once.node.state.checksum() == row_by_row.node.state.checksum()

@@ -41,7 +41,7 @@ def test_the_view_is_a_function_of_the_set_of_events(
     for site in world.sites:
         assert_shows(site.state, list(site.log.values()))
     everything = [*world.events, *world.events[::3]]
-    roots = set()
+    checksums = set()
     for _ in range(3):
         rng.shuffle(everything)  # type: ignore[attr-defined]
         state = LotState()
@@ -50,8 +50,8 @@ def test_the_view_is_a_function_of_the_set_of_events(
         assert_shows(state, world.events)
         assert not state.stays.early
         assert not state.context.has_intervals()
-        roots.add(state.root())
-    assert len(roots) == 1
+        checksums.add(state.checksum())
+    assert len(checksums) == 1
 
 
 @given(acts, skews)
@@ -117,13 +117,17 @@ def test_a_snapshot_joined_into_any_state_is_the_union_of_their_events(
             assert_shows(twin.state, list(union.values()))
             assert twin.state.context == context_of(union)
             assert not set(twin.state.stays.early) & set(union)
-            once = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
+            once = (twin.state.checksum(), dict(twin.state.stays.early), twin.state.context.parts())
             twin.join_snapshot(frozen)
-            again = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
+            again = (
+                twin.state.checksum(),
+                dict(twin.state.stays.early),
+                twin.state.context.parts(),
+            )
             assert once == again
             back = replayed(source)
             back.join_snapshot(target.snapshot())
-            assert back.state.root() == twin.state.root()
+            assert back.state.checksum() == twin.state.checksum()
             assert set(back.state.stays.early) == set(twin.state.stays.early)
             for event in world.events:
                 twin.state.apply(event)

@@ -25,7 +25,7 @@ def upgrade(site: Site, known: dict[Dot, Event]) -> None:
     for each in list(site.state.unknown.events):
         site.state.apply_unknown(known[each])
     assert not site.state.unknown.events
-    assert site.state.unknown.is_root_complete
+    assert site.state.unknown.is_checksum_complete
 
 
 @given(acts, skews, st.data())

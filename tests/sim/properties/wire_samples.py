@@ -15,7 +15,7 @@ REPLICA = 0x1122334455667788
 OTHER = 0x99AABBCCDDEEFF00
 LOT = bytes(range(16))
 CAUSE = bytes(range(16, 32))
-ROOT = bytes(range(32, 48))
+CHECKSUM = bytes(range(32, 48))
 WALL_MS = 1_790_000_000_000
 TIME = from_ms(WALL_MS) | 5
 CONTEXT = ((REPLICA, 300, ((303, 303), (310, 320))), (OTHER, 0, ()))
@@ -62,18 +62,18 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.PastAck(19),
     msg.Goodbye(300),
     msg.Delta(RUNS),
-    msg.Pull(12, LOT, CONTEXT, None, ROOT),
+    msg.Pull(12, LOT, CONTEXT, None, CHECKSUM),
     msg.PullReply(12, LOT, RUNS, True, False, CONTEXT, CONTEXT[:1], None),
     msg.Want(((REPLICA, 301, 302), (OTHER, 1, 9))),
     msg.SnapshotRequest(13, LOT, 1),
     msg.SnapshotHeader(13, LOT, CONTEXT, ((OTHER, 4),), TIME, (b"small",), 1_000),
     msg.SnapshotChunk(13, 2, b"records"),
     msg.SnapshotAck(13, 2),
-    msg.SnapshotTrailer(13, 3, 1_000, ROOT),
+    msg.SnapshotTrailer(13, 3, 1_000, CHECKSUM),
     msg.SnapshotAbort(13, "gone"),
     msg.RootQuery(14),
     msg.Unreachable("10.0.0.2", (7744, 7745), True),
-    msg.RootAnswer(14, ROOT, CONTEXT),
+    msg.RootAnswer(14, CHECKSUM, CONTEXT),
     msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
     msg.EnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
     msg.DelegatedRequest(
@@ -200,14 +200,14 @@ LATER: dict[str, msg.Message] = {
         15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
     ),
     "message/EnterAsk/passage": msg.EnterAsk(
-        15, "AB12", 3, CAUSE, 4, "hoek", 4_900, passage=msg.Passage(ROOT, 7)
+        15, "AB12", 3, CAUSE, 4, "hoek", 4_900, passage=msg.Passage(CHECKSUM, 7)
     ),
     "message/EnterAsk/age": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, age_ms=250),
     "message/EnterAnswer/plate": msg.EnterAnswer(
         15, "admitted", "ok", 4, "hoek", WALL_MS, 7, plate="AB12"
     ),
     "message/DelegatedRequest/passage": msg.DelegatedRequest(
-        16, "back_out", "AB12", 3, CAUSE, 4_900, WALL_MS, passage=msg.Passage(ROOT)
+        16, "back_out", "AB12", 3, CAUSE, 4_900, WALL_MS, passage=msg.Passage(CHECKSUM)
     ),
     "message/EnterAsk/by": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, by="north"),
     "message/DelegatedRequest/by": msg.DelegatedRequest(
@@ -227,9 +227,9 @@ LATER: dict[str, msg.Message] = {
         9, LOT, (), False, False, CONTEXT, None, None, msg.Shares(False)
     ),
     "message/PullReply/list": msg.PullReply(
-        9, LOT, (), False, False, CONTEXT, None, ROOT, None, 2**63
+        9, LOT, (), False, False, CONTEXT, None, CHECKSUM, None, 2**63
     ),
-    "message/RootAnswer/list": msg.RootAnswer(14, ROOT, CONTEXT, 0),
+    "message/RootAnswer/list": msg.RootAnswer(14, CHECKSUM, CONTEXT, 0),
     "message/Unreachable/others": msg.Unreachable("10.0.0.2", (7744,), False, ("larry",)),
     "message/Unreachable/durable": msg.Unreachable(
         "10.0.0.2", (7744,), False, ("larry",), OTHER, CONTEXT
@@ -250,7 +250,7 @@ LATER_BODIES: dict[str, ev.Body] = {
     "event/Setting/reason": ev.Setting("almostfull", 85, CAUSE, "fair week", 90),
     "event/Removal/causes": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,)),
     "event/Removal/reason": ev.Removal("AB12", CAUSE, ((OTHER, 5),), (CAUSE,), "towed"),
-    "event/Removal/withdrawn": ev.Removal("AB12", CAUSE, (), (ROOT,), "", 2, 3, WALL_MS),
+    "event/Removal/withdrawn": ev.Removal("AB12", CAUSE, (), (CHECKSUM,), "", 2, 3, WALL_MS),
     "event/Correction/made": ev.Correction(
         "AB12", ((OTHER, 5),), "AB13", 1, CAUSE, None, WALL_MS, made=WALL_MS + 60_000
     ),

@@ -13,8 +13,8 @@ the new dots and the plates that they touch are checked again. At every step:
   count            the lines of a journal add up to the number of cars inside
   survival         after a restart, a disk still holds what it acknowledged (P2)
 
-Periodically: equal contexts without gaps have equal roots. Gate ownership, failure detection and
-admission are checked in `owners`, `deaths` and `admissions`, and the shared past in `past`.
+Periodically: equal contexts without gaps have equal checksums. Gate ownership, failure detection
+and admission are checked in `owners`, `deaths` and `admissions`, and the shared past in `past`.
 """
 
 from __future__ import annotations

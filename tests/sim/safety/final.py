@@ -77,8 +77,8 @@ def _difference(name: str, node: Node, first_name: str, first: Node) -> str | No
         return f"{name} has lot {_lot_text(node.lot)}, {first_name} {_lot_text(first.lot)}"
     if node.state.context != first.state.context:
         return f"{name} holds {vector_text(node)}, {first_name} {vector_text(first)}"
-    if node.state.root() != first.state.root():
-        return f"the roots of {name} and {first_name} differ"
+    if node.state.checksum() != first.state.checksum():
+        return f"the checksums of {name} and {first_name} differ"
     if node.state.stays.visible_count != first.state.stays.visible_count:
         return f"{name} counts {node.state.stays.visible_count}, unlike {first_name}"
     if node.state.inside != first.state.inside:
@@ -115,22 +115,24 @@ def vector_text(node: Node) -> str:
     return " ".join(f"{short(origin)}:{vector[origin]}" for origin in sorted(vector))
 
 
-def audit_roots(cluster: Cluster) -> None:
-    """Check that equal contexts without gaps have equal roots, regardless of garbage collection."""
+def audit_checksums(cluster: Cluster) -> None:
+    """Check that equal contexts without gaps have equal checksums, regardless of garbage
+    collection."""
     seen: dict[tuple[tuple[int, int], ...], tuple[str, bytes]] = {}
     for machine in cluster.machines:
         node = machine.node
         if node is None or node.lot is None or node.state.context.has_intervals():
             continue
-        if is_joining(node) or not node.state.is_root_comparable():
+        if is_joining(node) or not node.state.is_checksum_comparable():
             continue
         vector = node.state.context.vector
         key = tuple(sorted((origin, upto) for origin, upto in vector.items() if upto))
-        root = node.state.root()
-        known = seen.setdefault(key, (machine.name, root))
-        if known[1] != root:
+        checksum = node.state.checksum()
+        known = seen.setdefault(key, (machine.name, checksum))
+        if known[1] != checksum:
             raise Violation(
-                "root", f"{known[0]} and {machine.name} hold the same events but differ in roots"
+                "root",
+                f"{known[0]} and {machine.name} hold the same events but differ in checksums",
             )
 
 

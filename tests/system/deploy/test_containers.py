@@ -52,7 +52,7 @@ def all_gates_served(*pods: Pod) -> None:
     )
 
 
-def same_root(*pods: Pod) -> None:
+def same_checksum(*pods: Pod) -> None:
     until(
         lambda: len({pod.ctl("status")["root"] for pod in pods}) == 1,
         "all have one root",
@@ -77,7 +77,7 @@ def test_three_pods_that_start_together_find_each_other_through_dns(pods: Pods) 
         pod.wait_for("inside=1")
         assert pod.plates() == ["ABC123"]
     all_gates_served(*trio)
-    same_root(*trio)
+    same_checksum(*trio)
 
 
 def test_a_killed_pod_loses_its_gates_to_the_others_and_returns_with_its_volume(
@@ -95,7 +95,7 @@ def test_a_killed_pod_loses_its_gates_to_the_others_and_returns_with_its_volume(
     second.wait_for("members=3", "synced", "inside=2")
     assert second.plates() == ["KAPI314", "MTX42"]
     assert second.ctl("status")["replica"] == replica
-    same_root(first, second, third)
+    same_checksum(first, second, third)
 
 
 def test_a_pod_that_moves_keeps_its_name_and_its_record_at_another_address(pods: Pods) -> None:
@@ -130,7 +130,7 @@ def test_a_pod_that_loses_its_volume_starts_empty_and_gets_everything_from_the_o
     assert fresh.ctl("status")["replica"] != replica
     assert fresh.plates() == ["ABC123"]
     first.ctl("members", "forget", TRIO[1])
-    same_root(first, fresh, third)
+    same_checksum(first, fresh, third)
 
 
 def test_scaling_down_to_one_loses_no_car_and_no_gate(pods: Pods) -> None:
@@ -165,7 +165,7 @@ def test_a_rolling_restart_under_load_loses_no_acknowledged_car(pods: Pods, engi
             load.targets = list(running.values())
             seen = len(load.acknowledged)
             until(lambda: len(load.acknowledged) > seen + 5, "cars enter")  # noqa: B023
-    same_root(*running.values())
+    same_checksum(*running.values())
     all_gates_served(*running.values())
     for pod in running.values():
         assert set(load.acknowledged) <= set(pod.plates())
@@ -183,7 +183,7 @@ def test_a_stopped_site_starts_again_with_every_car(pods: Pods) -> None:
         pod.start_again()
     for pod in trio:
         pod.wait_for("members=3", "synced", "inside=1")
-    same_root(*trio)
+    same_checksum(*trio)
 
 
 def test_ten_thousand_cars_are_imported_with_nothing_writable_but_the_volume(pods: Pods) -> None:
@@ -192,6 +192,6 @@ def test_ten_thousand_cars_are_imported_with_nothing_writable_but_the_volume(pod
     said = first.ctl("import", "/dev/stdin", stdin=f"plate,gate\n{rows}")
     assert (said["accepted"], said["failed_count"]) == (10_000, 0)
     second.wait_for("inside=10000")
-    same_root(first, second)
+    same_checksum(first, second)
     saved = first.ctl("backup", "/var/lib/parkingd/backup.db")
     assert saved["bytes"] > 0

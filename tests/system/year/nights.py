@@ -69,7 +69,7 @@ def play(nights: int, random: Random, *, has_early_cars: bool) -> dict[int, Cost
             costs[night] = measure(stage.boxes["a"], night, start_s)
             print(f"night {night}: {costs[night]}", flush=True)
         stage.pass_ms(1_000)
-        assert len({box.node.state.root() for box in boxes}) == 1, night
+        assert len({box.node.state.checksum() for box in boxes}) == 1, night
         assert boxes[0].node.state.stays.mark_count < 120, night  # Three a day, for 30 days.
     return costs
 

@@ -38,7 +38,7 @@ def test_a_stay_covered_before_it_arrived_is_never_visible() -> None:
     b.take(zero)
     assert b.shown() == dots(one)
     assert not b.state.stays.early
-    assert b.state.root() == a.state.root()
+    assert b.state.checksum() == a.state.checksum()
 
 
 def test_the_covers_of_an_early_event_still_count() -> None:
@@ -49,7 +49,7 @@ def test_the_covers_of_an_early_event_still_count() -> None:
     assert b.shown() == dots(zero, two)
     b.take(one)
     assert b.shown() == dots(two)
-    assert b.state.root() == a.state.root()
+    assert b.state.checksum() == a.state.checksum()
 
 
 def test_every_exit_leaves_a_mark_even_if_it_covered_a_stay() -> None:

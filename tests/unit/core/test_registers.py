@@ -73,13 +73,13 @@ def checksums_of(lot: LotMetadata) -> Checksums:
     return state.checksums
 
 
-def test_the_hysteresis_state_is_replicated_and_part_of_the_root() -> None:
+def test_the_hysteresis_state_is_replicated_and_part_of_the_checksum() -> None:
     lot, other = record(), record((HELD_KEYS[0], 1))
     assert (lot.state_word(89, SiteTime(0)), other.state_word(89, SiteTime(0))) == (
         "open",
         "almost_full",
     )
-    assert checksums_of(lot).snapshot_root() != checksums_of(other).snapshot_root()
+    assert checksums_of(lot).snapshot_checksum() != checksums_of(other).snapshot_checksum()
     assert (other.state_word(87, SiteTime(0)), lot.state_word(90, SiteTime(0))) == (
         "open",
         "almost_full",
@@ -110,14 +110,14 @@ def test_a_lot_is_closed_when_every_gate_is() -> None:
     )
 
 
-def test_only_the_root_of_level_4_ignores_the_reason_of_a_setting() -> None:
+def test_only_the_checksum_of_level_4_ignores_the_reason_of_a_setting() -> None:
     """Nodes that do not know the reason drop it in snapshots."""
     plain, full = LotMetadata(), LotMetadata()
     for lot, more in ((plain, ()), (full, ("fair week", 100))):
         lot.absorb(FOUND)
         lot.absorb(ev.Event(1, 3, from_ms(11), ev.Setting("spaces", 120, None, *more)))
-    assert checksums_of(plain).level_4_root() == checksums_of(full).level_4_root()
-    assert checksums_of(plain).snapshot_root() != checksums_of(full).snapshot_root()
+    assert checksums_of(plain).level_4_checksum() == checksums_of(full).level_4_checksum()
+    assert checksums_of(plain).snapshot_checksum() != checksums_of(full).snapshot_checksum()
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ def test_the_receivers_early_removals_are_honoured() -> None:
     c.join_snapshot(b.snapshot())
     assert c.shown() == dots(one)
     assert not c.state.stays.early
-    assert c.state.root() == a.state.root()
+    assert c.state.checksum() == a.state.checksum()
 
 
 def test_what_was_covered_while_the_snapshot_was_in_flight_is_not_inserted() -> None:
@@ -148,7 +148,7 @@ def test_the_join_of_two_states_is_commutative() -> None:
     a.join_snapshot(other_way)
     b.join_snapshot(one_way)
     assert a.state.context == b.state.context
-    assert a.state.root() == b.state.root()
+    assert a.state.checksum() == b.state.checksum()
     assert a.shown("P") == b.shown("P")
     assert len(a.shown("P")) == 2
     assert a.shown("Q") == b.shown("Q") == set()

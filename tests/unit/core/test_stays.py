@@ -30,7 +30,7 @@ def shown_everywhere(*members: Site, plate: str = "P") -> set[tuple[int, int]]:
     exchange(*members)
     views = [site.shown(plate) for site in members]
     assert all(view == views[0] for view in views)
-    assert len({site.state.root() for site in members}) == 1
+    assert len({site.state.checksum() for site in members}) == 1
     return views[0]
 
 
@@ -360,9 +360,19 @@ def test_applying_any_event_again_changes_nothing() -> None:
     b.enter()
     b.correct("P", "Q")
     exchange(a, b)
-    before = (a.snapshot(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
+    before = (
+        a.snapshot(),
+        a.state.checksum(),
+        a.state.stays.visible_count,
+        a.state.stays.mark_count,
+    )
     a.take(*b.log.values()).take(*a.log.values())
-    after = (a.snapshot(), a.state.root(), a.state.stays.visible_count, a.state.stays.mark_count)
+    after = (
+        a.snapshot(),
+        a.state.checksum(),
+        a.state.stays.visible_count,
+        a.state.stays.mark_count,
+    )
     assert before == after
     assert dot(next(iter(b.log.values()))) in a.log
 

@@ -114,11 +114,11 @@ def test_a_local_event_appears_in_no_message_before_its_commit() -> None:
     assert b.shown("KA1") == {(a.replica, before + 1)}
 
 
-def test_the_root_is_not_sent_while_local_events_are_uncommitted() -> None:
+def test_the_checksum_is_not_sent_while_local_events_are_uncommitted() -> None:
     stage, a, b, _ = with_an_uncommitted_entry()
     stage.pass_ms(3_000)
-    assert [pull.root for pull in a.has_sent(Pull)] == [None] * len(a.has_sent(Pull))
-    assert all(reply.root is None for reply in a.has_sent(PullReply))
+    assert [pull.checksum for pull in a.has_sent(Pull)] == [None] * len(a.has_sent(Pull))
+    assert all(reply.checksum is None for reply in a.has_sent(PullReply))
     assert a.node.counters["divergences"] == b.node.counters["divergences"] == 0
 
 

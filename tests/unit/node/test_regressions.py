@@ -126,7 +126,7 @@ def test_a_duplicate_snapshot_request_is_served_once() -> None:
     a.receive(c.sender(c.route), request)
     assert len(a.has_sent(SnapshotHeader)) == 1, "also when the transfer is over"
     assert c.shown("KB1") == {late}
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 def test_a_restarted_process_may_reuse_a_nonce() -> None:
@@ -157,7 +157,7 @@ def test_a_duplicate_header_is_ignored_and_a_different_header_aborts_the_transfe
     stage.release()
     stage.pass_ms(5_000)
     assert c.node.counters["snapshots_joined"] == 1
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow

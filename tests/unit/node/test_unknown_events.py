@@ -24,7 +24,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.events.records import EXTRA_FIELDS
 from parkingd.core.events.terms import Terms
-from parkingd.core.state.unknown_events import KIND_OUTSIDE_ROOT_MIN
+from parkingd.core.state.unknown_events import KIND_OUTSIDE_CHECKSUM_MIN
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.commands import Correct, ReadDigest
@@ -38,9 +38,9 @@ from tests.sim.models.entrances import Entrances
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warns
 
-OUTSIDE_ROOT = event_arrays.KIND_MAX
-"""A kind that changes nothing that the root covers."""
-IN_ROOT = KIND_OUTSIDE_ROOT_MIN - 1
+OUTSIDE_CHECKSUM = event_arrays.KIND_MAX
+"""A kind that changes nothing that the checksum covers."""
+IN_CHECKSUM = KIND_OUTSIDE_CHECKSUM_MIN - 1
 
 
 def mint_later(box: Box, kind: int, *fields: object) -> Dot:
@@ -80,14 +80,14 @@ def test_an_unknown_event_leaves_no_gap_and_reaches_every_node_unchanged() -> No
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
     stage.partition("c")
-    dot = mint_later(a, OUTSIDE_ROOT, 7, "a text", ["an", b"array"])
+    dot = mint_later(a, OUTSIDE_CHECKSUM, 7, "a text", ["an", b"array"])
     a.track("KA1")
     a.stop()
     stage.heal()
     stage.pass_ms(8_000)
     assert c.node.state.unknown.events == b.node.state.unknown.events
     (unread,) = c.node.state.unknown.events.values()
-    assert unread == (dot[DOT_SEQ], dot[DOT_ORIGIN], OUTSIDE_ROOT, stage.packed(*dot))
+    assert unread == (dot[DOT_SEQ], dot[DOT_ORIGIN], OUTSIDE_CHECKSUM, stage.packed(*dot))
     assert c.shown("KA1") == {(dot[DOT_ORIGIN], dot[DOT_SEQ] + 1)}
     assert c.node.state.context == b.node.state.context
     assert not c.node.state.context.intervals
@@ -99,10 +99,10 @@ def test_an_unknown_event_survives_a_restart_and_takes_effect_after_the_upgrade(
 ) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    dot = mint_later(a, OUTSIDE_ROOT, 7)
+    dot = mint_later(a, OUTSIDE_CHECKSUM, 7)
     upgrade(b)
     assert set(b.node.state.unknown.events) == {dot}
-    know(monkeypatch, OUTSIDE_ROOT, capacity)
+    know(monkeypatch, OUTSIDE_CHECKSUM, capacity)
     for _ in range(2):  # The second start loads what the first one saved.
         upgrade(b)
         assert not b.node.state.unknown.events
@@ -111,11 +111,11 @@ def test_an_unknown_event_survives_a_restart_and_takes_effect_after_the_upgrade(
     assert set(a.node.state.unknown.events) == {dot}, "a has not been upgraded"
 
 
-def test_nodes_of_two_versions_have_the_same_root(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nodes_of_two_versions_have_the_same_checksum(monkeypatch: pytest.MonkeyPatch) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    mint_later(a, OUTSIDE_ROOT, 7)
-    know(monkeypatch, OUTSIDE_ROOT, capacity)
+    mint_later(a, OUTSIDE_CHECKSUM, 7)
+    know(monkeypatch, OUTSIDE_CHECKSUM, capacity)
     upgrade(b)
     a.track("KA1")
     stage.pass_ms(15_000)
@@ -126,16 +126,16 @@ def test_nodes_of_two_versions_have_the_same_root(monkeypatch: pytest.MonkeyPatc
     assert [group.nodes for group in digest.items] == [("a", "b")]
 
 
-def test_roots_are_not_compared_while_an_unknown_event_affects_them(
+def test_checksums_are_not_compared_while_an_unknown_event_affects_them(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c", gates=1)
-    mint_later(a, IN_ROOT, "KA1")
-    know(monkeypatch, IN_ROOT, entry)
+    mint_later(a, IN_CHECKSUM, "KA1")
+    know(monkeypatch, IN_CHECKSUM, entry)
     upgrade(c)
     stage.pass_ms(30_000)
-    assert c.node.state.root() != b.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() != b.node.state.checksum() == a.node.state.checksum()
     assert c.shown("KA1"), "repair from the older nodes must not remove the car"
     for box in (a, b, c):
         assert not box.node.counters["divergences"]
@@ -146,11 +146,11 @@ def test_a_stay_that_was_ended_before_the_upgrade_does_not_come_back(
 ) -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    dot = mint_later(a, IN_ROOT, "KA1")
-    other = mint_later(a, IN_ROOT, "KA2")
+    dot = mint_later(a, IN_CHECKSUM, "KA1")
+    other = mint_later(a, IN_CHECKSUM, "KA2")
     a.node._shared.replica.mint(Removal("KA1", None, (dot,)), a.now.wall_ms)
     a.tick()
-    know(monkeypatch, IN_ROOT, entry)
+    know(monkeypatch, IN_CHECKSUM, entry)
     c = stage.box("c", 3)
     c.start(knows=["a"])
     stage.pass_ms(8_000)
@@ -164,7 +164,7 @@ def test_a_stay_that_was_ended_before_the_upgrade_does_not_come_back(
 def test_a_snapshot_brings_unknown_events_in_chunks_that_fit_into_frames() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    dots = {mint_later(a, OUTSIDE_ROOT, bytes([number]) * 20_000) for number in range(40)}
+    dots = {mint_later(a, OUTSIDE_CHECKSUM, bytes([number]) * 20_000) for number in range(40)}
     stage.pass_ms(8_000)
     assert not a.node._shared.replica.log.size(a.replica), "only a snapshot has the events"
     c = stage.box("c", 3)

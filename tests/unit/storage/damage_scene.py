@@ -139,7 +139,7 @@ def require_recovery(saved: Path, name: str, change: Callable[[bytes], bytes]) -
     a.stage.heal()
     a.stage.pass_ms(8_000)
     assert inside(a) == inside(b) == INSIDE
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
     assert a.node.size == b.node.size
     assert a.node.state.metadata.spaces == 77
     assert a.node.is_synced()

@@ -87,7 +87,7 @@ class ReplicaQueries:
     def receive_answer(self, member: Member, answer: RootAnswer, now: Now) -> None:
         """Keep the member's context, also if it comes too late for its request."""
         context = from_wire(answer.context)
-        member.report = ContextReport(context, answer.root, answer.list_checksum, now.mono_ms)
+        member.report = ContextReport(context, answer.checksum, answer.list_checksum, now.mono_ms)
         if (refresh := self.refreshes.get(answer.nonce)) is not None:
             refresh.waiting.discard(member.name)
             self.tick(now)
@@ -127,8 +127,8 @@ class ReplicaQueries:
     def _own(self, now: Now) -> _Known:
         replica = self._shared.replica
         context = replica.shown_context().copy()
-        checksum = replica.state.list_checksum()
-        report = ContextReport(context, replica.shown_root(), checksum, now.mono_ms)
+        list_checksum = replica.state.list_checksum()
+        report = ContextReport(context, replica.shown_checksum(), list_checksum, now.mono_ms)
         return _Known(self._shared.settings.name, ALIVE, replica.id, context, report)
 
     def _members(self, own: _Known, now: Now) -> list[_Known]:
@@ -221,16 +221,16 @@ def _checksum(
     report: ContextReport | None, context: CausalContext, checksums: Checksums
 ) -> bytes | None:
     """The checksum that `digest` would show for this context, if the report has all its parts."""
-    if report is None or report.root is None or report.list_checksum is None:
+    if report is None or report.checksum is None or report.list_checksum is None:
         return None
     is_for_context = report.context == context
-    return checksums.combined(report.root, report.list_checksum) if is_for_context else None
+    return checksums.combined(report.checksum, report.list_checksum) if is_for_context else None
 
 
 def _contradict(one: ContextReport | None, other: ContextReport | None) -> bool:
     """Whether two nodes have the same events, but another checksum."""
     if one is None or other is None or one.context != other.context:
         return False
-    roots = {one.root, other.root} - {None}
+    checksums = {one.checksum, other.checksum} - {None}
     lists = {one.list_checksum, other.list_checksum} - {None}
-    return len(roots) > 1 or len(lists) > 1
+    return len(checksums) > 1 or len(lists) > 1

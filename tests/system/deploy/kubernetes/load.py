@@ -130,7 +130,7 @@ def wait_for_one_record(names: list[str], inside: set[str]) -> None:
     seen: dict[str, object] = {}
 
     def is_one() -> bool:
-        roots = set()
+        checksums = set()
         for name in names:
             try:
                 status, plates = ask(name, "status"), _plates(name)
@@ -141,8 +141,8 @@ def wait_for_one_record(names: list[str], inside: set[str]) -> None:
             if status["members"]["alive"] != len(names) or not inside <= set(plates):
                 return False
             assert len(plates) == len(set(plates)), f"{name}: a car is inside twice"
-            roots.add(status["root"])
-        return len(roots) == 1
+            checksums.add(status["root"])
+        return len(checksums) == 1
 
     try:
         until(is_one, "one record with every car", SETTLE_S, pause_s_max=POLL_S)

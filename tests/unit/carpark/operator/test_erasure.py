@@ -76,8 +76,8 @@ def listed(box: Box, command: ReadVehicles | ReadConflicts | ReadUnmatched) -> l
     return [row[ROW_PLATE] for page in box.replies[handle] for row in page.rows]  # type: ignore[union-attr]
 
 
-def roots(*boxes: Box) -> set[bytes]:
-    return {box.node.state.root() for box in boxes}
+def checksums(*boxes: Box) -> set[bytes]:
+    return {box.node.state.checksum() for box in boxes}
 
 
 def test_a_plate_is_erased_on_every_node() -> None:
@@ -93,7 +93,7 @@ def test_a_plate_is_erased_on_every_node() -> None:
     stage.pass_ms(3_000)
     assert not traces(a)
     assert not traces(b)
-    assert len(roots(a, b)) == 1
+    assert len(checksums(a, b)) == 1
 
 
 def test_an_absent_member_erases_the_plate_when_it_returns() -> None:
@@ -115,7 +115,7 @@ def test_an_absent_member_erases_the_plate_when_it_returns() -> None:
     for box in (a, b, c):
         assert not traces(box)
         assert not box.shown("KA314")
-    assert len(roots(a, b, c)) == 1
+    assert len(checksums(a, b, c)) == 1
 
 
 @pytest.mark.slow
@@ -136,13 +136,13 @@ def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corr
     stage.heal()
     stage.pass_ms(30_000)
     assert a.node.state.context == b.node.state.context
-    assert len(roots(a, b)) == 2
+    assert len(checksums(a, b)) == 2
     assert not warns(a, WarningKind.REPLICAS_DIFFER)
     assert not warns(b, WarningKind.REPLICAS_DIFFER)
     c.start(knows=["a"])
     stage.pass_ms(6_000)
-    assert len(roots(a, b, c)) == 1
-    assert b.node._shared.replica.shown_root() is not None
+    assert len(checksums(a, b, c)) == 1
+    assert b.node._shared.replica.shown_checksum() is not None
 
 
 def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> None:
@@ -215,7 +215,7 @@ def test_a_late_entry_is_still_ordered_against_an_erased_exit(exit_first: bool) 
     for box in (a, b):
         assert bool(box.shown("KA314")) is exit_first
         assert not traces(box)
-    assert len(roots(a, b)) == 1
+    assert len(checksums(a, b)) == 1
     if exit_first:
         assert listed(b, ReadVehicles()) == [erased_key("KA314")]
         assert b.ask(RecordExit("KA314", 1, AGAIN), Exit).matched == "exact"
@@ -234,7 +234,7 @@ def test_a_new_stay_after_an_erasure_shows_its_plate() -> None:
     stage.pass_ms(2_000)
     for box in (a, b):
         assert listed(box, ReadVehicles()) == ["KA314"]
-    assert len(roots(a, b)) == 1
+    assert len(checksums(a, b)) == 1
     assert b.ask(ForgetPlate("KA314"), Failure).code == ErrorCode.STILL_INSIDE
     stage.pass_ms(10_000)
     stage.partition("b")
@@ -285,7 +285,7 @@ def test_an_erasure_survives_a_restart() -> None:
     b.start(knows=["a"])
     stage.pass_ms(6_000)
     assert not traces(b)
-    assert len(roots(a, b)) == 1
+    assert len(checksums(a, b)) == 1
     assert not listed(a, ReadUnmatched(None))
 
 
@@ -299,7 +299,7 @@ def test_a_member_that_joins_later_does_not_receive_the_plate() -> None:
     c = stage.box("c", 9).start(knows=["a"])
     stage.pass_ms(6_000)
     assert not traces(c)
-    assert len(roots(a, c)) == 1
+    assert len(checksums(a, c)) == 1
     c.ask(Track("KA314", 1, CAME, a.now.wall_ms - 60_000), Entry)
     assert not c.shown("KA314")
 
@@ -448,7 +448,7 @@ def test_a_plate_is_erased_under_a_region_that_the_command_does_not_know(
     for box in boxes:
         assert not traces(box)
         assert "KA314" not in stored_lines(box)
-    assert len(roots(*boxes)) == 1
+    assert len(checksums(*boxes)) == 1
 
 
 def test_a_plate_with_a_region_is_erased_in_that_region_only() -> None:

@@ -97,7 +97,7 @@ def test_a_setting_and_its_reason_survive_a_restart_and_a_snapshot() -> None:
         assert setting(box, "almost-full").reason == "fair"
         assert (rows(box)[2].mode, rows(box)[2].mode_reason) == ("closed", "ice")
         assert setting(box, "gate-2").old == "auto"
-    assert len({box.node.state.root() for box in (a, b, c)}) == 1
+    assert len({box.node.state.checksum() for box in (a, b, c)}) == 1
 
 
 def test_a_conditional_change_requires_the_expected_current_value() -> None:
@@ -179,7 +179,7 @@ def test_a_lot_stays_almost_full_down_to_the_clear_level_on_all_nodes() -> None:
     assert words == ["almost_full", "almost_full", "open"]
     a.track("KB1")
     assert (lot(a).state, lot(b).state) == ("open", "open")
-    assert (a.node.state.root(), lot(a).inside) == (b.node.state.root(), 16)
+    assert (a.node.state.checksum(), lot(a).inside) == (b.node.state.checksum(), 16)
 
 
 @pytest.mark.slow

@@ -93,7 +93,7 @@ def test_a_node_that_has_lost_a_frame_lacks_that_event_and_not_the_later_ones() 
 
 def test_each_side_of_a_partition_shows_what_the_other_lacks_and_the_age_of_that() -> None:
     stage, a, b, c = trio()
-    root = replicas(b).items[2].root
+    checksum = replicas(b).items[2].root
     stage.partition("c")
     stage.pass_ms(14_000)
     own_seq = c.node.own_seq
@@ -101,7 +101,7 @@ def test_each_side_of_a_partition_shows_what_the_other_lacks_and_the_age_of_that
     row = replicas(b).items[2]
     assert (row.member_state, row.lacks, row.age_s) == ("dead", 3, 14.0)
     assert dict(row.missing) == {"a": 1, "b": 2}
-    assert row.root == root
+    assert row.root == checksum
     assert dict(row.vector)["c"] < own_seq + 1, "what c has recorded meanwhile is not known"
     assert states(c)["a"] == (
         "behind",
@@ -157,9 +157,9 @@ def test_an_event_that_a_dead_member_only_announced_is_missing_everywhere_else()
     assert states(a) == {"a": ("behind", {"c": 1}), "b": ("behind", {"c": 1}), "c": ("current", {})}
 
 
-def test_equal_vectors_with_another_root_differ(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_equal_vectors_with_another_checksum_differ(monkeypatch: pytest.MonkeyPatch) -> None:
     _, a, _, c = trio()
-    monkeypatch.setattr(type(c.node.state), "root", lambda it: bytes([it is c.node.state]) * 16)
+    monkeypatch.setattr(type(c.node.state), "checksum", lambda it: bytes([it is c.node.state]) * 16)
     assert [row.state for row in replicas(a).items] == ["current", "current", "differs"]
 
 

@@ -65,7 +65,7 @@ def test_a_stay_recorded_by_0_1_0_is_found_and_keeps_its_key() -> None:
     assert b.ask(RecordExit(LATIN, 1, None), Exit).matched == "exact"
     assert b.ask(Remove("ابح 1234", None, None), Change).closed
     assert inside(a) == inside(b) == []
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
 
 
 def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car() -> None:
@@ -81,7 +81,7 @@ def test_one_exit_closes_the_stays_that_two_versions_recorded_for_a_car() -> Non
     a.ask(RecordExit(CYRILLIC, 1, None), Exit)
     stage.pass_ms(1_000)
     assert inside(a) == inside(b) == []
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
 
 
 def test_a_region_distinguishes_equal_plates_and_a_plate_without_one_matches() -> None:

@@ -84,7 +84,7 @@ def test_correcting_a_clock_restamps_its_entries_and_exits() -> None:
         assert a.shown("KB2") == set()
         left = a.ask(RecordExit("KB1", 1, None), Exit)
         assert left.stay_s == (wall_ms(stage) - came_ms) / 1_000
-        assert a.node.state.root() == b.node.state.root()
+        assert a.node.state.checksum() == b.node.state.checksum()
         restamped = [(line.plate, dict(line.detail)["what"]) for line in b.lines("redated")]
         assert sorted(restamped) == [("KB1", "entry"), ("KB2", "exit")]
 
@@ -114,7 +114,7 @@ def test_a_restarted_daemon_restamps_the_events_of_its_earlier_run() -> None:
         assert len(moved) == len({lines.first for lines in moved})
         heal_and_sync(stage)
         assert since_ms(a, "KB1") == came_ms
-        assert a.node.state.root() == b.node.state.root()
+        assert a.node.state.checksum() == b.node.state.checksum()
 
 
 def test_events_from_before_a_reboot_keep_their_times() -> None:

@@ -40,10 +40,10 @@ def found(admission: str = "local") -> tuple[Stage, Box, Box]:
 def test_a_late_change_has_no_effect(command: Command) -> None:
     stage, a, _ = found()
     a.track("KA1")
-    root = a.node.state.root()
+    checksum = a.node.state.checksum()
     assert a.answer(a.submit(command, wait_ms=0)) == TOO_LATE
     assert a.answer(a.submit(command, arrived_ms=stage.mono_ms - UNATTENDED_MS)) == TOO_LATE
-    assert (a.node.state.root(), a.node.is_leaving) == (root, False)
+    assert (a.node.state.checksum(), a.node.is_leaving) == (checksum, False)
     assert a.answer(a.submit(command, arrived_ms=stage.mono_ms - UNATTENDED_MS + 1)) != TOO_LATE
 
 

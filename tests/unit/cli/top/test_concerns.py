@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.cli.top.concerns import GRACE_S, ROOTS_GRACE_S
+from parkingd.cli.top.concerns import CHECKSUMS_GRACE_S, GRACE_S
 from parkingd.cli.top.header import header
 from parkingd.cli.top.layout import HEIGHT_MIN, WIDTH_MIN, Size, compose
 from parkingd.cli.top.model import Compared, Message, Model, after
@@ -27,8 +27,8 @@ def first_line(model: Model) -> str:
     return header(model, Ui(), 100, model.polled)[0].plain
 
 
-def compared(second: float, *roots: str) -> Compared:
-    items = [{"root": root, "nodes": [f"n{at}"]} for at, root in enumerate(roots)]
+def compared(second: float, *checksums: str) -> Compared:
+    items = [{"root": checksum, "nodes": [f"n{at}"]} for at, checksum in enumerate(checksums)]
     return Compared(moment(second), {"node": "n0", "items": items})
 
 
@@ -90,15 +90,15 @@ def test_a_concern_that_was_there_before_the_dashboard_is_as_old_as_the_daemon()
     assert "DEGRADED" not in first_line(folded(polled(GRACE_S - 1, **warned)))
 
 
-def test_briefly_differing_roots_are_not_a_concern() -> None:
-    model = folded(polled(1), compared(1, "a", "b"), polled(ROOTS_GRACE_S))
+def test_briefly_differing_checksums_are_not_a_concern() -> None:
+    model = folded(polled(1), compared(1, "a", "b"), polled(CHECKSUMS_GRACE_S))
     assert "all is well" in first_line(model)
     assert replicas(model, Ui(), 60, moment(0)).summary == "syncing"
-    later = after(model, polled(1 + ROOTS_GRACE_S))
+    later = after(model, polled(1 + CHECKSUMS_GRACE_S))
     assert "DEGRADED" in first_line(later)
     assert replicas(later, Ui(), 60, moment(0)).summary == "not all equal"
-    equal = after(model, compared(ROOTS_GRACE_S, "a"))
-    assert "all is well" in first_line(after(equal, polled(1 + ROOTS_GRACE_S)))
+    equal = after(model, compared(CHECKSUMS_GRACE_S, "a"))
+    assert "all is well" in first_line(after(equal, polled(1 + CHECKSUMS_GRACE_S)))
 
 
 def test_overbooking_needs_an_operator() -> None:

@@ -184,7 +184,7 @@ def follows(after: int) -> dict[str, int]:
     return {"after": after, "wait": WATCH_S}
 
 
-def test_status_and_roots_are_polled_repeatedly(path: Path) -> None:
+def test_status_and_checksums_are_polled_repeatedly(path: Path) -> None:
     with scripted(path), listening(path) as listener:
         until(listener.heard(Polled, 3))
         until(listener.heard(Compared))

@@ -239,8 +239,8 @@ def test_the_largest_group_comes_first_and_ties_favour_the_connected_node() -> N
     }
     model = folded(Compared(moment(0), document))
     assert [group.root for group in model.groups] == ["c", "b", "a"]
-    assert model.root_of("joe") == "a"
-    assert model.root_of("nobody") is None
+    assert model.checksum_of("joe") == "a"
+    assert model.checksum_of("nobody") is None
 
 
 def test_the_quorum_state_is_read_if_present() -> None:

@@ -146,7 +146,7 @@ def test_many_nodes_in_trouble_are_counted() -> None:
     assert "of 10 nodes, 3 silent, 1 different" in text(showing(answer(TEN, **changes)))
 
 
-def test_an_older_daemon_gets_groups_of_roots_and_a_note() -> None:
+def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
     digest = {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary", "harry", "larry"]}]}
     lines = words(after(demo_model(), Compared(NOW, digest)))
     assert "3 equal abababab gary, harry, larry" in lines

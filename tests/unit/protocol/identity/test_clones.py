@@ -430,7 +430,7 @@ def test_a_repair_keeps_both_histories_of_one_replica_id(names) -> None:
     for box in boxes:
         assert inside(box) == ["COPY1", "COPY2", "FIRST1", "FIRST2"]
         assert box.node.state.metadata.spaces == 66
-        assert box.node.state.root() == a.node.state.root()
+        assert box.node.state.checksum() == a.node.state.checksum()
         assert not warns(box, WarningKind.REPLICAS_DIFFER)
     assert any(map(recoveries, boxes))
 

@@ -157,7 +157,7 @@ def test_one_unreachable_member_forces_a_new_id() -> None:
     assert b.replica != old, "c could not confirm the id"
     stage.heal()
     stage.pass_ms(8_000)
-    assert a.node.state.root() == b.node.state.root() == c.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum() == c.node.state.checksum()
     assert b.shown("KB1")
 
 

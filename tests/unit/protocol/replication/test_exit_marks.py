@@ -127,7 +127,7 @@ def test_replicas_converge_if_a_correction_meets_a_mark_that_only_one_has_droppe
         stage.pass_ms(delay_ms)
     stage.pass_ms(30_000)
     assert a.shown("KA1") == b.shown("KA1")
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
     assert not a.shown("KA7")
 
 

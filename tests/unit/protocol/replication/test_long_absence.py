@@ -50,7 +50,7 @@ class Lot:
         """The cars inside, on which all nodes agree without a repair."""
         self.stage.heal()
         self.stage.pass_ms(15_000)
-        assert len({box.node.state.root() for box in self.boxes}) == 1
+        assert len({box.node.state.checksum() for box in self.boxes}) == 1
         assert not any(box.has_logged("replicas_differ") for box in self.boxes)
         return set(filter(self.a.shown, self.a.node.state.stays.plates()))
 

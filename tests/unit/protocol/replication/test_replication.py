@@ -90,10 +90,10 @@ def test_a_duplicate_delta_changes_nothing() -> None:
     entry = a.track("KA1")
     packet = only(stage.waiting(Delta, b))
     stage.deliver(packet, keep=True)
-    root, batches = b.node.state.root(), len(b.batches)
+    checksum, batches = b.node.state.checksum(), len(b.batches)
     stage.deliver(packet, keep=True)
     assert b.shown("KA1") == {entry}
-    assert b.node.state.root() == root
+    assert b.node.state.checksum() == checksum
     assert len(b.batches) == batches
 
 
@@ -240,7 +240,7 @@ def test_one_round_trip_repairs_both_sides() -> None:
     back = only([each for each in stage.waiting(Delta, b) if each.source == "a"])
     stage.deliver(back)
     assert b.shown("KA1") == {ours}
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
 
 
 def test_an_unsolicited_reply_is_counted_and_dropped() -> None:
@@ -279,7 +279,7 @@ def test_a_long_backlog_is_pulled_frame_by_frame_until_it_is_complete() -> None:
     for _ in range(20):
         stage.pass_ms(1)
     assert b.node.state.stays.visible_count == 3_000
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -297,7 +297,7 @@ def test_a_backlog_is_sent_back_in_a_few_frames_and_the_rest_is_pulled() -> None
     stage.auto_deliver = True
     stage.deliver_all()
     stage.pass_ms(4_000)
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 def test_when_a_member_falls_silent_a_node_pulls_from_two_others_at_once() -> None:
@@ -340,7 +340,7 @@ def test_events_that_a_member_lacks_stay_in_the_log_however_long_it_is_silent() 
     assert a.node._shared.replica.log.size(a.replica) == 10
     c.start(knows=["a", "b"])
     stage.pass_ms(4_000)
-    assert c.node.state.root() == a.node.state.root() == b.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum() == b.node.state.checksum()
     assert c.node.counters["snapshots_joined"] == 0
 
 
@@ -359,7 +359,7 @@ def test_a_full_log_drops_its_oldest_events_and_a_node_that_lacks_them_takes_a_s
     assert c.has_sent(SnapshotRequest)
     assert c.node.counters["snapshots_joined"] == 1
     assert gone not in c.shown("KB5")
-    assert c.node.state.root() == a.node.state.root() == b.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum() == b.node.state.checksum()
 
 
 def test_a_floor_survives_a_restart() -> None:
@@ -388,7 +388,7 @@ def test_a_node_accepts_no_more_holes_than_a_message_can_list() -> None:
     b.start(knows=["a", "c"])
     stage.auto_deliver = True
     stage.pass_ms(6_000)
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -411,7 +411,7 @@ def test_more_early_removals_than_a_message_can_name_survive_a_restart() -> None
     stage.pass_ms(8_000)
     assert not b.node.state.stays.early
     assert b.node.state.stays.visible_count == count // 2
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 def test_a_pull_is_repeated_soon_if_the_member_was_joining_a_snapshot() -> None:

@@ -107,7 +107,7 @@ def test_a_lost_header_causes_a_new_request(rest: str) -> None:
     assert last > first
     assert c.node.counters["snapshots_dropped"] >= 1
     assert c.node.counters["snapshots_joined"] == 1
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 def test_transfers_that_keep_failing_are_retried_with_backoff() -> None:
@@ -120,7 +120,7 @@ def test_transfers_that_keep_failing_are_retried_with_backoff() -> None:
     stage.packets.clear()
     stage.release()
     stage.pass_ms(HEADER_MS + SLACK_MS)
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -131,7 +131,7 @@ def test_a_header_that_arrives_before_the_timeout_is_accepted() -> None:
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_dropped"] == 0
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -144,7 +144,7 @@ def test_the_chunks_have_a_longer_timeout_than_the_header() -> None:
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_joined"] == 1
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 def test_a_lost_request_is_repeated_before_the_timeout(pair: tuple[Box, Box]) -> None:
@@ -165,7 +165,7 @@ def test_a_duplicate_chunk_does_not_abort_the_transfer() -> None:
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_dropped"] == 0
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.parametrize("lost", [SnapshotChunk, SnapshotTrailer])
@@ -175,7 +175,7 @@ def test_a_transfer_whose_last_messages_are_lost_is_retried_before_the_timeout(l
         stage.packets.remove(packet)
     stage.release()
     stage.pass_ms(SLACK_MS)
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.parametrize("lost", [SnapshotChunk, SnapshotAck])
@@ -186,7 +186,7 @@ def test_a_transfer_goes_on_after_a_whole_window_is_lost(lost, monkeypatch) -> N
     stage.packets.clear()
     stage.release()
     stage.pass_ms(SLACK_MS)
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
     assert c.node.counters["snapshots_dropped"] == (lost is SnapshotChunk)
 
 
@@ -200,4 +200,4 @@ def test_a_slow_transfer_is_neither_restarted_nor_sent_twice(monkeypatch) -> Non
     stage.release()
     stage.pass_ms(SLACK_MS)
     assert c.node.counters["snapshots_dropped"] == 0
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()

@@ -61,11 +61,11 @@ def test_an_empty_joiner_has_the_whole_state_after_a_streamed_snapshot() -> None
     stage.release()
     stage.pass_ms(3_000)
     assert c.node.counters["snapshots_joined"] == 1
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
     assert c.node.state.stays.visible_count == CARS - 1
     assert c.node.is_synced()
     c.start(knows=["a"])
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 def test_the_senders_context_has_the_joiners_join_before_it_freezes() -> None:
@@ -196,7 +196,7 @@ def assert_empty(c: Box) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("how", ["abort", "silence", "crash", "missing chunk", "wrong root"])
+@pytest.mark.parametrize("how", ["abort", "silence", "crash", "missing chunk", "wrong checksum"])
 def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str) -> None:
     stage, a, c = a_joiner()
     stage.deliver(header(stage))
@@ -213,12 +213,12 @@ def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str)
     elif how == "missing chunk":
         second = stage.waiting(SnapshotChunk)[1].message
         c.receive(link, second)
-    elif how == "wrong root":
+    elif how == "wrong checksum":
         while stage.waiting(SnapshotChunk):
             deliver(stage, SnapshotChunk)
         (trailer,) = stage.waiting(SnapshotTrailer)
         assert isinstance(trailer.message, SnapshotTrailer)
-        c.receive(link, replace(trailer.message, root=b"x" * 16))
+        c.receive(link, replace(trailer.message, checksum=b"x" * 16))
         c.tick()
     if how == "crash":
         c.stop()
@@ -236,7 +236,7 @@ def test_an_aborted_streamed_join_leaves_nothing_in_memory_and_on_disk(how: str)
     if how != "crash":
         assert_empty(c)
     stage.pass_ms(6_000)
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
     assert c.shown("KA1") == set()
 
 
@@ -260,23 +260,23 @@ def test_a_streamed_join_commits_in_one_transaction() -> None:
 @pytest.mark.slow
 def test_a_staged_join_changes_nothing_before_the_trailer() -> None:
     stage, a, c, gone = lagging_member()
-    before = (c.node.state.root(), c.node.state.context.parts())
+    before = (c.node.state.checksum(), c.node.state.context.parts())
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):
         deliver(stage, SnapshotChunk)
     assert c.shown("KB1") == {gone}
-    assert (c.node.state.root(), c.node.state.context.parts()) == before
+    assert (c.node.state.checksum(), c.node.state.context.parts()) == before
     stage.release()
     stage.pass_ms(3_000)
     assert c.shown("KB1") == set()
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("how", ["abort", "crash in the middle", "wrong count"])
 def test_a_staged_join_is_all_or_nothing(how: str) -> None:
     stage, a, c, gone = lagging_member()
-    before = (c.node.state.root(), c.node.state.context.parts())
+    before = (c.node.state.checksum(), c.node.state.context.parts())
     stage.deliver(header(stage))
     while stage.waiting(SnapshotChunk):
         deliver(stage, SnapshotChunk)
@@ -297,12 +297,12 @@ def test_a_staged_join_is_all_or_nothing(how: str) -> None:
         stage.packets.clear()
         c.start()
     assert c.shown("KB1") == {gone}
-    assert (c.node.state.root(), c.node.state.context.parts()) == before
+    assert (c.node.state.checksum(), c.node.state.context.parts()) == before
     stage.packets.clear()
     stage.release()
     c.start(knows=["a", "b"])
     stage.pass_ms(8_000)
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -316,7 +316,7 @@ def test_own_events_of_a_member_survive_a_staged_join_and_reach_the_others() -> 
     for box in (a, c):
         assert box.shown("KC1") == {own}
         assert box.shown("KC2") == {between}
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -329,7 +329,7 @@ def test_events_that_arrive_while_a_snapshot_is_staged_are_applied_as_usual() ->
     stage.release()
     stage.pass_ms(3_000)
     assert c.shown("KD1") == {late}
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -351,7 +351,7 @@ def test_events_inside_the_frozen_context_that_arrive_between_two_slices_are_ign
     assert c.node.counters["snapshots_joined"] == 1
     assert c.node.state.context.contains(*zero)
     assert c.shown("KB2") == {one}
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow
@@ -369,7 +369,7 @@ def test_no_message_interrupts_a_join_between_two_slices(is_header: bool) -> Non
     c.receive(first.sender, late)
     stage.pass_ms(100)
     assert c.node.counters["snapshots_joined"] == 1
-    assert c.node.state.root() == a.node.state.root()
+    assert c.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.slow

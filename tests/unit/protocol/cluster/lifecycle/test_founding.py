@@ -203,7 +203,7 @@ def test_a_joiner_whose_disk_fails_for_long_founds_no_lot_of_its_own() -> None:
     b.persist()
     stage.pass_ms(2_000)
     assert not b.has_logged("lot_founded")
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 @pytest.mark.parametrize("lost", [Hello, PullReply])
@@ -219,7 +219,7 @@ def test_a_node_that_is_paused_before_it_has_the_record_founds_no_lot_of_its_own
     b.wake(sockets_first=False)
     stage.pass_ms(3_000)
     assert not b.has_logged("lot_founded")
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
 
 
 def test_a_joiner_whose_snapshot_stalls_asks_again_instead_of_founding() -> None:
@@ -263,7 +263,7 @@ def merge(stage: Stage, box: Box, other: Box) -> None:
     """Connect the two nodes, and let them converge."""
     box.start(knows=[other.name])
     stage.pass_ms(8_000)
-    assert box.node.state.root() == other.node.state.root()
+    assert box.node.state.checksum() == other.node.state.checksum()
 
 
 def test_two_lots_merge_and_no_replica_id_changes() -> None:

@@ -1,4 +1,4 @@
-"""Roots (state checksums): when they are compared, and how a corrupt replica is repaired."""
+"""State checksums: when they are compared, and how a corrupt replica is repaired."""
 
 from __future__ import annotations
 
@@ -48,14 +48,14 @@ def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
             reply = packet.message
             assert isinstance(reply, PullReply)
             if packet.source == "b" and b.node.state.context.has_intervals():
-                assert reply.root is None
+                assert reply.checksum is None
             stage.deliver(packet)
     assert b.shown("KA1") == c.shown("KA1") == {one}
     for box in (b, c):
         assert box.node.counters["divergences"] == 0
 
 
-def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> None:
+def test_a_digest_groups_the_nodes_by_their_checksum_and_names_the_silent_ones() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.track("KA1")
@@ -76,7 +76,7 @@ def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> 
     assert c.runs
 
 
-def test_a_node_ahead_of_its_disk_reports_no_root_rather_than_a_wrong_one() -> None:
+def test_a_node_ahead_of_its_disk_reports_no_checksum_rather_than_a_wrong_one() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.commits = False
@@ -93,7 +93,7 @@ def test_a_node_ahead_of_its_disk_reports_no_root_rather_than_a_wrong_one() -> N
 
 DAMAGES = ("lost stay", "ghost of a car that left", "another plate", "another gate", "another time")
 REPAIRED_MS = 30_000
-"""The roots must differ for 10 s, in exchanges with members that are drawn at random."""
+"""The checksums must differ for 10 s, in exchanges with members that are drawn at random."""
 
 
 def damage(box: Box, how: str) -> None:
@@ -137,7 +137,7 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
     c.exit("KG1")
     stage.pass_ms(3_000)
     damage(b, how)
-    assert b.node.state.root() != a.node.state.root()
+    assert b.node.state.checksum() != a.node.state.checksum()
     return stage, a, b, c
 
 
@@ -147,7 +147,7 @@ def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(ho
     stage, a, b, c = damaged_one_of_three(how)
     stage.pass_ms(REPAIRED_MS)
     assert any(box.has_logged("replicas_differ") for box in (a, b, c))
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert [
         sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) for box in (a, b, c)
     ] == [["KA1", "KB1", "KC1"]] * 3
@@ -168,7 +168,7 @@ def test_a_repair_survives_a_restart(how: str) -> None:
     stage, a, b, _ = damaged_one_of_three(how)
     stage.pass_ms(REPAIRED_MS)
     b.start(knows=["a"])
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
     assert b.node.state.stays.stay_count == 3
 
 
@@ -195,7 +195,7 @@ def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -
     assert b.shown("KC1") == {again}
     stage.release()
     stage.pass_ms(15_000)
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert a.shown("KB1") == set()
     assert a.shown("KC1") == {again}
 
@@ -210,9 +210,9 @@ def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence()
             break
     assert is_alarmed(a)
     assert is_alarmed(c)
-    assert b.node.state.root() != a.node.state.root()
+    assert b.node.state.checksum() != a.node.state.checksum()
     stage.pass_ms(60_000)
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
@@ -226,7 +226,7 @@ def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, dam
     stage.pass_ms(3_000)
     damage(stage.boxes[damaged], how)
     stage.pass_ms(20_000)
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
     assert len(a.shown("KA1")) == 1
     assert not is_alarmed(a)
     assert not is_alarmed(b)
@@ -234,7 +234,7 @@ def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, dam
 
 @pytest.mark.slow
 def test_a_node_that_holds_more_events_has_no_vote() -> None:
-    """Roots are comparable only at equal contexts."""
+    """Checksums are comparable only at equal contexts."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     stage.holds = (RootQuery,)
     for _ in range(200):
@@ -256,5 +256,5 @@ def test_a_node_that_holds_more_events_has_no_vote() -> None:
     stage.auto_deliver = True
     stage.release()
     stage.pass_ms(20_000)
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert other.runs

@@ -1,4 +1,4 @@
-"""Collects the members' roots (state checksums), for `digest` and for repair by majority vote."""
+"""Collects the members' state checksums, for `digest` and for repair by majority vote."""
 
 from __future__ import annotations
 
@@ -19,27 +19,27 @@ Conclusion: TypeAlias = Callable[[list[str], bool], None]
 
 
 @dataclass(slots=True)
-class Round:
-    """One query to all members for their roots (state checksums), and their responses."""
+class Poll:
+    """One query to all members for their state checksums, and their responses."""
 
     deadline_ms: int
     waiting: set[str]
     unreachable: list[str]
-    finish: Callable[[Round], None]
+    finish: Callable[[Poll], None]
     answers: dict[str, RootAnswer] = field(default_factory=dict)
 
 
-class Roots:
-    """Asks all members for their roots (state checksums), and collects the responses."""
+class ChecksumPolls:
+    """Asks all members for their state checksums, and collects the responses."""
 
     def __init__(
         self, shared: NodeContext, states: Callable[[Now], dict[str, MemberState]]
     ) -> None:
-        """Begin without rounds. ``states`` returns the state of every listed member, by name."""
+        """Begin without polls. ``states`` returns the state of every listed member, by name."""
         self._shared = shared
         self._states = states
-        self.rounds: dict[int, Round] = {}
-        """The rounds that have not ended, by nonce; read only."""
+        self.pending: dict[int, Poll] = {}
+        """The polls that have not ended, by nonce; read only."""
 
     def ask(self, handle: int, now: Now) -> None:
         """Run `digest`: reply with the nodes grouped by state checksum, when all respond or time
@@ -53,10 +53,10 @@ class Roots:
         then vote on the checksum of the list of known plates. ``conclude`` is not called if the
         members that did not vote could break a tie.
         """
-        if not self.rounds:
+        if not self.pending:
             self._start(lambda done: self._tally(done, conclude), now)
 
-    def _start(self, finish: Callable[[Round], None], now: Now) -> None:
+    def _start(self, finish: Callable[[Poll], None], now: Now) -> None:
         shared = self._shared
         nonce = shared.next_nonce()
         asked = [m for m in shared.members.alive() if m.lot == shared.lot]
@@ -64,51 +64,53 @@ class Roots:
         states = self._states(now)
         unreachable = [name for name in states if states[name] is not LEFT and name not in waiting]
         deadline_ms = now.mono_ms + shared.settings.request_timeout_ms
-        self.rounds[nonce] = Round(deadline_ms, waiting, unreachable, finish)
+        self.pending[nonce] = Poll(deadline_ms, waiting, unreachable, finish)
         for member in asked:
             shared.outbox.send(member.link, RootQuery(nonce))
 
     def receive_query(self, sender: Sender, query: RootQuery) -> None:
-        """Answer with this node's root (state checksum), if that covers only events that are on
-        disk: see `Replica.shown_root`."""
-        root = self._shared.replica.shown_root()
-        if sender.link is not None and root is not None:
+        """Answer with this node's state checksum, if that covers only events that are on
+        disk: see `Replica.shown_checksum`."""
+        checksum = self._shared.replica.shown_checksum()
+        if sender.link is not None and checksum is not None:
             listed = self._shared.replica.state.list_checksum()
-            answer = RootAnswer(query.nonce, root, self._shared.context_wire(), listed)
+            answer = RootAnswer(query.nonce, checksum, self._shared.context_wire(), listed)
             self._shared.outbox.send(sender.link, answer)
 
     def receive_answer(self, sender: Sender, answer: RootAnswer) -> None:
-        """Record a member's root (state checksum)."""
-        asked = self.rounds.get(answer.nonce)
+        """Record a member's state checksum."""
+        asked = self.pending.get(answer.nonce)
         if asked is not None and sender.name in asked.waiting:
             asked.waiting.discard(sender.name)
             asked.answers[sender.name] = answer
 
     def tick(self, now: Now) -> None:
-        """Finish the rounds that are complete or have timed out."""
-        for nonce, asked in list(self.rounds.items()):
+        """Finish the polls that are complete or have timed out."""
+        for nonce, asked in list(self.pending.items()):
             if not asked.waiting or now.mono_ms >= asked.deadline_ms:
-                del self.rounds[nonce]
+                del self.pending[nonce]
                 asked.finish(asked)
 
     def next_deadline(self, now_ms: int) -> int | None:
-        """When the next round ends, in monotonic milliseconds."""
-        if not self.rounds:
+        """When the next poll ends, in monotonic milliseconds."""
+        if not self.pending:
             return None
-        return min(r.deadline_ms if r.waiting else now_ms for r in self.rounds.values())
+        return min(it.deadline_ms if it.waiting else now_ms for it in self.pending.values())
 
-    def _reply(self, handle: int, done: Round) -> None:
+    def _reply(self, handle: int, done: Poll) -> None:
         shared = self._shared
         state = shared.replica.state
         groups = {state.combined_checksum().hex(): [shared.settings.name]}
         for name, answer in sorted(done.answers.items()):
-            checksum = state.checksums.combined(answer.root, answer.list_checksum)
+            checksum = state.checksums.combined(answer.checksum, answer.list_checksum)
             groups.setdefault(checksum.hex(), []).append(name)
         unreachable = tuple(sorted([*done.unreachable, *done.waiting]))
-        items = tuple(DigestGroup(root, tuple(sorted(names))) for root, names in groups.items())
+        items = tuple(
+            DigestGroup(checksum, tuple(sorted(names))) for checksum, names in groups.items()
+        )
         shared.replies.answer(handle, Digest(items, unreachable), is_read=True)
 
-    def _tally(self, done: Round, conclude: Conclusion) -> None:
+    def _tally(self, done: Poll, conclude: Conclusion) -> None:
         shared = self._shared
         state, own_name = shared.replica.state, shared.settings.name
         answers = {
@@ -116,8 +118,8 @@ class Roots:
             for name, answer in sorted(done.answers.items())
             if from_wire(answer.context) == state.context
         }
-        roots = {own_name: state.root()} | {name: it.root for name, it in answers.items()}
-        winners, is_tie = self._count(roots)
+        checksums = {name: it.checksum for name, it in answers.items()}
+        winners, is_tie = self._count({own_name: state.checksum()} | checksums)
         if own_name in winners and (own_list := state.list_checksum()) is not None:
             lists = {
                 name: it.list_checksum
@@ -126,7 +128,7 @@ class Roots:
             }
             winners, is_tie = self._count({own_name: own_list} | lists)
         if is_tie and len(answers) < len(shared.peers_in_lot()):
-            return  # A member that did not vote may decide the next round.
+            return  # A member that did not vote may decide the next poll.
         conclude(winners, is_tie)
 
     def _count(self, checksums: dict[str, Checksum]) -> tuple[list[str], bool]:
