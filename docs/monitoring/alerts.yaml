@@ -247,7 +247,7 @@ groups:
           severity: info
           code: tombstones_retained
         annotations:
-          summary: Exit marks are kept because a node has not seen them
+          summary: Tombstones are kept because a node has not seen them
           description: "`parkingd-ctl status` names it. Start that node."
       - alert: LotFull
         expr: max by (namespace, job) (parkingd_lot_state{state="full"}) == 1

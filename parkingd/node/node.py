@@ -192,7 +192,7 @@ class Node:
         self._checksum_polls = parts.checksum_polls
         self._own_id = parts.own_id
         self._decommissioning = parts.decommissioning
-        self._exit_marks = parts.exit_marks
+        self._tombstone_collector = parts.tombstone_collector
         self._restamping = parts.restamping
         self._own_level = parts.own_level
         self._own_goodbye = parts.own_goodbye
@@ -892,7 +892,7 @@ class Node:
                 self._shared.replica.housekeep(
                     clock.expiry_time_ms(now), clock.cluster_time_ms(now), now
                 )
-                self._exit_marks.tick(now)
+                self._tombstone_collector.tick(now)
             self._snapshots.recover(now)
             self._decommissioning.tick(now)
             self._own_level.tick(now)

@@ -56,9 +56,9 @@ from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
-from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 
 
 class Parts:
@@ -78,7 +78,7 @@ class Parts:
     snapshots: Snapshots
     damage_repair: DamageRepair
     decommissioning: Decommissioning
-    exit_marks: ExitMarks
+    tombstone_collector: TombstoneCollector
     restamping: Restamping
     late_readings: LateReadings
     checksum_polls: ChecksumPolls

@@ -70,9 +70,9 @@ from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
-from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 
 
 def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
@@ -110,7 +110,7 @@ def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, 
     shared = parts.shared
     parts.replication = Replication(shared, reactions)
     parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
-    parts.exit_marks = ExitMarks(shared, readiness.may_mint_unprompted)
+    parts.tombstone_collector = TombstoneCollector(shared, readiness.may_mint_unprompted)
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
     parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
     replay = LogReplay(shared.replica)

@@ -120,7 +120,7 @@ def test_a_failure_is_explained_with_the_command_that_replays_it(
         "journal-published-before-the-commit",
         "truncated-reply-with-full-context",
         "no-timeout-for-a-hung-disk",
-        "exit-marks-lost-in-a-merge",
+        "tombstones-lost-in-a-merge",
         "imports-stamped-with-the-current-time",
         "clone-taken-for-a-restart",
         "occupancy-summed-by-type",

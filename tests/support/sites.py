@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from parkingd.core.cars.mark_collection import hidden_by, oldest_marks
+from parkingd.core.cars.old_tombstones import hidden_by, oldest_tombstones
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import (
     Body,
@@ -33,9 +33,9 @@ from parkingd.core.events.records import (
     PLATE,
     SEQ,
     TIME,
-    Mark,
     Record,
     RequestEffect,
+    Tombstone,
     is_of_removal,
     stay_cause,
 )
@@ -78,7 +78,7 @@ class Site:
         self.state = LotState()
         self.seq = 0
         self.log: dict[Dot, Event] = {}
-        self.collected: list[Mark] = []
+        self.collected: list[Tombstone] = []
 
     # --- minting -------------------------------------------------------------------------
 
@@ -111,12 +111,17 @@ class Site:
     def exit(self, plate: str = "P", request: bytes | None = None) -> Event:
         stays = self.state.stays
         inside = stays.visible(plate)
-        marks = [mark for mark in stays.marks_of(plate) if not is_of_removal(mark)]
+        tombstones = [
+            tombstone for tombstone in stays.tombstones_of(plate) if not is_of_removal(tombstone)
+        ]
         latest = max(inside, key=lambda stay: stay[TIME], default=None)
         causes = dict.fromkeys(stays.causes_of(stays.stays_of(plate)))
-        for mark in sorted(marks, key=lambda mark: -mark[TIME]):
-            causes.update(dict.fromkeys(mark[CAUSES]))
-        covers = (*self._stays(plate), *((mark[ORIGIN], mark[SEQ]) for mark in marks))
+        for tombstone in sorted(tombstones, key=lambda tombstone: -tombstone[TIME]):
+            causes.update(dict.fromkeys(tombstone[CAUSES]))
+        covers = (
+            *self._stays(plate),
+            *((tombstone[ORIGIN], tombstone[SEQ]) for tombstone in tombstones),
+        )
         since = stay_since_ms(latest) if latest is not None else None
         body = Exit(
             plate,
@@ -169,15 +174,17 @@ class Site:
         return self
 
     def collect(self) -> int:
-        """Collect every mark that hides no stay and is durable on every known replica."""
+        """Collect every tombstone that hides no stay and is durable on every known replica."""
         state = self.state
         held = state.roster.causally_stable(state.context.vector, state.metadata.released)
-        marks = oldest_marks(state.stays, HYBRID_MAX, 1_000)
+        tombstones = oldest_tombstones(state.stays, HYBRID_MAX, 1_000)
         gone = [
-            m for m in marks if m[SEQ] <= held.get(m[ORIGIN], 0) and not hidden_by(state.stays, m)
+            m
+            for m in tombstones
+            if m[SEQ] <= held.get(m[ORIGIN], 0) and not hidden_by(state.stays, m)
         ]
-        for mark in gone:
-            state.stays.drop(mark[PLATE], (mark[ORIGIN], mark[SEQ]))
+        for tombstone in gone:
+            state.stays.drop(tombstone[PLATE], (tombstone[ORIGIN], tombstone[SEQ]))
         self.collected += gone
         return len(gone)
 

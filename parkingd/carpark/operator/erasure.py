@@ -1,10 +1,9 @@
 """Erasure (`forget`): removes a plate from the history and the known plates of every node.
 
 The command writes one register of the lot for each key of the plate (see `core.events.erased`).
-Every node that receives the register erases the plate from its exit marks (tombstones), requests,
-log, journal and database. An unreachable member does so when it returns. A node that holds the
-plate under a key that the command did not know writes the register for that key: see
-`core.state.erased_spellings`.
+Every node that receives the register erases the plate from its tombstones, requests, log, journal
+and database. An unreachable member does so when it returns. A node that holds the plate under a key
+that the command did not know writes the register for that key: see `core.state.erased_spellings`.
 """
 
 from __future__ import annotations
@@ -104,7 +103,9 @@ def _findings(state: LotState, keys: list[str], periods: int, lines: int | None)
     if lines:
         count = f"{lines:,} or more" if lines >= LINES_MAX else lines
         found.append("1 line of the journal" if lines == 1 else f"{count} lines of the journal")
-    elif any(mark[PLATE] == key for key in keys for mark in state.stays.marks_of(key)):
+    elif any(
+        tombstone[PLATE] == key for key in keys for tombstone in state.stays.tombstones_of(key)
+    ):
         found.append("its exit")
     return found
 
@@ -140,7 +141,7 @@ class SpellingErasure:
                 spellings.update(state.stays.spellings(bare))
             spellings.update(entry[PLATE] for entry in state.plate_list.entries.values())
             plates = (effect[EFFECT_PLATE] for effect in state.stays.requests.values())
-            # The plate of a car that has a stay or a mark is among the spellings.
+            # The plate of a car that has a stay or a tombstone is among the spellings.
             spellings.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
         for plate in sorted(it for it in spellings if lacks_register(state, it)):
             body = Setting(erasure_register(erased_key(plate)), ONE_REGION, None)

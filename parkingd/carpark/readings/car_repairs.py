@@ -114,7 +114,7 @@ class CarRepairs:
         (stay,) = inside
         closed = open_dots(stays.stays_of(old))
         event = mint_correction(self._shared, stay, new, command.new_plate, command.request, now)
-        left_later = hybrid.physical_ms(stays.latest_mark_time(new)) > stay_since_ms(stay)
+        left_later = hybrid.physical_ms(stays.latest_tombstone_time(new)) > stay_since_ms(stay)
         warnings = (WARNING_LEFT_LATER,) if left_later else ()
         return Change(closed, ((event.origin, event.seq),), warnings, f"{old} is now {new}")
 
@@ -213,7 +213,8 @@ def _previous_entry_ms(stays: Stays, stay: Stay) -> int | None:
     """The wall time in milliseconds of the earlier entry that this stay replaced; None if no
     request of the last day shows one."""
     left = max(
-        [time_of(m) for m in stays.marks_of(stay[PLATE]) if time_of(m) < time_of(stay)], default=0
+        [time_of(m) for m in stays.tombstones_of(stay[PLATE]) if time_of(m) < time_of(stay)],
+        default=0,
     )
     came = [
         effect[EFFECT_TIME]

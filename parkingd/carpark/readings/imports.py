@@ -2,7 +2,7 @@
 
 An import is idempotent: it may be repeated at any time and on any node, also with added rows. Known
 rows are skipped, and so is an entry that precedes the last exit of its car. An entry from a period
-whose exit marks (tombstones) have been garbage-collected is skipped with a warning, because that
+whose tombstones have been garbage-collected is skipped with a warning, because that
 car may have left long ago. A later entry of a car that is inside begins a new stay, unless it is a
 second reading. A row with both times records an entry and an exit. The result gives the reason for
 every skipped row.
@@ -38,8 +38,8 @@ from parkingd.core.events.records import (
     GATE,
     PLATE,
     SINCE,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     is_of_removal,
     time_of,
@@ -54,14 +54,14 @@ from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Failure, ImportResult, RowFailure, SkippedRows
 from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replication.exit_marks import exits_known_since_ms
+from parkingd.protocol.replication.tombstone_collector import exits_known_since_ms
 
 NOT_A_PLATE: Final = Coded(
     "not a plate: 1 to 16 letters or digits, separators do not count", "not_a_plate"
 )
 REUSED: Final = "its request id was already used for another plate or command"
 WARNING_TOO_OLD: Final = "too_old"
-"""Entries were skipped because the exit marks of their period have been collected."""
+"""Entries were skipped because the tombstones of their period have been collected."""
 WARNING_FUTURE_EXIT: Final = "future_exit"
 FUTURE_MS: Final = 60_000
 """An exit that is further ahead of the clock than this causes `WARNING_FUTURE_EXIT`."""
@@ -134,8 +134,8 @@ class _Result:
         )
 
 
-def _reading_of(mark: Mark) -> _Reading:
-    return _Reading(hybrid.physical_ms(time_of(mark)), mark[GATE])
+def _reading_of(tombstone: Tombstone) -> _Reading:
+    return _Reading(hybrid.physical_ms(time_of(tombstone)), tombstone[GATE])
 
 
 class _UnreadableCars:
@@ -146,15 +146,15 @@ class _UnreadableCars:
         self._exit_rows = exit_rows
         self._stale_stays: list[str] = []
         """The keys whose stays `_inside` has to read again."""
-        self._stale_marks: list[str] = []
-        """The keys whose marks `_exits` has to read again."""
+        self._stale_tombstones: list[str] = []
+        """The keys whose tombstones `_exits` has to read again."""
 
     @cached_property
     def _exits(self) -> dict[_Reading, set[str]]:
         """Time and gate -> the keys of the unreadable cars that have such an exit."""
         exits: dict[_Reading, set[str]] = defaultdict(set)
-        for mark in self._stays.unreadable_marks():
-            exits[_reading_of(mark)].add(mark[PLATE])
+        for tombstone in self._stays.unreadable_tombstones():
+            exits[_reading_of(tombstone)].add(tombstone[PLATE])
         return exits
 
     @cached_property
@@ -176,7 +176,9 @@ class _UnreadableCars:
         time is a stay of its own, unless a car entered at that time.
         """
         assert row.left_ms is not None
-        if row.since_ms is None and self._has_mark(_Reading(row.left_ms, row.gate), row.request):
+        if row.since_ms is None and self._has_tombstone(
+            _Reading(row.left_ms, row.gate), row.request
+        ):
             return None  # The request id is kept for a day only.
         effect = self._stays.request_effect(row.request)
         if effect is not None and is_unreadable(effect[EFFECT_PLATE]):
@@ -195,15 +197,15 @@ class _UnreadableCars:
             self._stale_stays.append(key)  # If this row fails, the car is still inside.
         else:
             key = unreadable_key(row.request)
-        self._stale_marks.append(key)
+        self._stale_tombstones.append(key)
         return key
 
-    def _has_mark(self, reading: _Reading, request: bytes) -> bool:
+    def _has_tombstone(self, reading: _Reading, request: bytes) -> bool:
         """Whether the exit of this row is recorded. Several cars may share a time and a gate, so
-        the second such row of an import needs a second exit mark."""
-        while self._stale_marks:
-            for mark in self._stays.marks_of(self._stale_marks.pop()):
-                self._exits[_reading_of(mark)].add(mark[PLATE])
+        the second such row of an import needs a second tombstone."""
+        while self._stale_tombstones:
+            for tombstone in self._stays.tombstones_of(self._stale_tombstones.pop()):
+                self._exits[_reading_of(tombstone)].add(tombstone[PLATE])
         if reading not in self._exit_rows and len(self._exit_rows) >= READINGS_MAX:
             self._exit_rows.clear()
         ranks = self._exit_rows.setdefault(reading, {})
@@ -325,12 +327,12 @@ class Importer:
         if isinstance(effect, Failure):
             return RowFailure(row.line, REUSED)
         if is_ended or effect is not None:
-            has_exit = stays.latest_mark_time(plate) > 0
+            has_exit = stays.latest_tombstone_time(plate) > 0
             if not stays.visible(plate) and not has_exit:
                 self._note_reading(row, plate)
             return _KNOWN
         at = backdated_time(row.since_ms, physical_ms)
-        if at is not None and stays.latest_mark_time(plate) >= at:
+        if at is not None and stays.latest_tombstone_time(plate) >= at:
             return _LEFT
         if (earlier := self._earlier_entry(row, plate, at, physical_ms)) is not None:
             return earlier
@@ -339,7 +341,9 @@ class Importer:
         if is_future and self._has_left_since(plate, since_ms, physical_ms):
             return _LEFT
         is_doubtful = since_ms >= self._doubtful_ms
-        exits = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
+        exits = (
+            tombstone for tombstone in stays.tombstones_of(plate) if not is_of_removal(tombstone)
+        )
         if is_doubtful and any(map(self._shared.clock_offsets.of, exits)):
             return _LEFT
         if row.since_ms is not None and row.since_ms < known_since_ms:
@@ -375,7 +379,9 @@ class Importer:
             return _Skipped(f"{plate} is already inside") if inside else None
         known = [_Reading(stay_since_ms(stay), stay[GATE]) for stay in inside]
         read = self._readings.get(plate)
-        if read is not None and hybrid.from_ms(read.at_ms) > state.stays.latest_mark_time(plate):
+        if read is not None and hybrid.from_ms(read.at_ms) > state.stays.latest_tombstone_time(
+            plate
+        ):
             known.append(read)
         if not known:
             return None
@@ -423,7 +429,7 @@ class Importer:
                 at = min(read) - 1
         if effect is not None:
             return _KNOWN
-        if at is not None and stays.latest_mark_time(plate) >= at:
+        if at is not None and stays.latest_tombstone_time(plate) >= at:
             return _LEFT
         if row.left_ms < known_since_ms and not stays.visible(plate):
             return _TOO_OLD
@@ -456,7 +462,7 @@ class Importer:
         stays = replica.state.stays
         request = row_request(row.plate, gate, row.since_ms, row.since_ms, has_left=False)
         at = hybrid.from_ms(row.since_ms)
-        last_exit = stays.latest_mark_time(plate)
+        last_exit = stays.latest_tombstone_time(plate)
         if hybrid.physical_ms(last_exit) == row.since_ms:
             at = hybrid.from_ms(row.since_ms + 1)  # The list rounds its times.
         earliest_ms = row.since_ms - replica.state.metadata.reread_ms
@@ -495,7 +501,7 @@ class Importer:
         latest = hybrid.from_ms(physical_ms + AHEAD_MS_MAX)
         doubtful_ms = min(physical_ms + AHEAD_MS_MAX + 1, self._doubtful_ms)
         final = (
-            it for it in stays.marks_of(plate) if intended_ms.get(dot_of(it), -1) < doubtful_ms
+            it for it in stays.tombstones_of(plate) if intended_ms.get(dot_of(it), -1) < doubtful_ms
         )
         left = max((it for it in map(time_of, final) if it <= latest), default=0)
         return stays.open_after((it for it in stays.stays_of(plate) if time_of(it) <= latest), left)
@@ -517,7 +523,8 @@ class Importer:
         """
         latest_ms = physical_ms + AHEAD_MS_MAX
         stays = self._shared.replica.state.stays
-        is_later = hybrid.physical_ms(stays.latest_mark_time(plate)) >= row_ms
+        is_later = hybrid.physical_ms(stays.latest_tombstone_time(plate)) >= row_ms
         return is_later or any(
-            mark[SINCE] is None or mark[SINCE] <= latest_ms for mark in stays.marks_of(plate)
+            tombstone[SINCE] is None or tombstone[SINCE] <= latest_ms
+            for tombstone in stays.tombstones_of(plate)
         )

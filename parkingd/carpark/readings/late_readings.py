@@ -1,7 +1,7 @@
 """Orders a late reading against the records of its car that a wrong clock may have stamped.
 
 A *late reading* is an entry or exit that is recorded with an earlier time than now. A *record* is a
-stay or an exit mark (tombstone). Clock repair *restamps* a record: it corrects the record's time.
+stay or a tombstone. Clock repair *restamps* a record: it corrects the record's time.
 
 A record with a doubtful time may belong to a later visit of the car, and only its corrected time
 can show that. But a record that a reading has removed is never restamped. So while clock repair may
@@ -27,8 +27,8 @@ from parkingd.core.events.records import (
     GATE,
     PLATE,
     STAY_FIELDS,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     stay_cause,
     time_of,
@@ -52,7 +52,7 @@ class _Postponed(NamedTuple):
     """A backdated reading that cannot be ordered yet against some stays or exits of its car. Its
     times in milliseconds are monotonic."""
 
-    doubtful: tuple[Stay | Mark, ...]
+    doubtful: tuple[Stay | Tombstone, ...]
     entry: bytes | None
     """The cause of the reading's own stay; None: it was an exit."""
     time: HybridTime
@@ -93,7 +93,7 @@ class LateReadings:
         """Resume the decisions that an earlier process has postponed."""
         for record in self._shared.replica.state.stays.cut():
             if (read_ms := self._inherited.get(dot_of(record))) is not None:
-                doubtful = (cast("Stay | Mark", record),)
+                doubtful = (cast("Stay | Tombstone", record),)
                 time = hybrid.from_ms(read_ms)
                 self._postponed.append(
                     _Postponed(doubtful, None, time, None, now.mono_ms, is_restored=True)
@@ -102,24 +102,26 @@ class LateReadings:
         self._save(self._postponed)
 
     def _save(self, readings: Iterable[_Postponed]) -> None:
-        """Save which stays and exit marks these readings have yet to be ordered against."""
+        """Save which stays and tombstones these readings have yet to be ordered against."""
         for reading in readings:
             for record in reading.doubtful:
                 self._left_open.setdefault(dot_of(record), hybrid.physical_ms(reading.time))
         self._shared.replica.saved_values[META_POSTPONED] = pack_intended(self._left_open)
 
-    def doubtful_records(self, plate: str, now: Now) -> tuple[Stay | Mark, ...]:
-        """The stays and exit marks of this plate that a backdated reading must not remove yet,
+    def doubtful_records(self, plate: str, now: Now) -> tuple[Stay | Tombstone, ...]:
+        """The stays and tombstones of this plate that a backdated reading must not remove yet,
         because their times may be wrong. This includes a stay from before the car's last exit: a
         slow clock that nobody has noticed may have stamped it."""
         shared, stays = self._shared, self._shared.replica.state.stays
         if shared.is_strong:  # etcd has ordered the records.
             return ()
         latest = latest_plausible_time(shared, now)
-        future = [mark for mark in stays.marks_of(plate) if time_of(mark) > latest]
+        future = [
+            tombstone for tombstone in stays.tombstones_of(plate) if time_of(tombstone) > latest
+        ]
         if not future and (not stays.stays_of(plate) or self._are_times_final(now)):
             return ()
-        earliest = max(stays.latest_mark_time(plate), latest_slow_time(shared, now))
+        earliest = max(stays.latest_tombstone_time(plate), latest_slow_time(shared, now))
         return *future, *(
             it for it in stays.stays_of(plate) if not earliest < time_of(it) <= latest
         )
@@ -127,12 +129,12 @@ class LateReadings:
     def order(
         self,
         event: Event,
-        doubtful: tuple[Stay | Mark, ...],
+        doubtful: tuple[Stay | Tombstone, ...],
         now: Now,
         *,
         is_time_given: bool = False,
     ) -> None:
-        """Order the event of a backdated reading against these stays and exit marks, as soon as
+        """Order the event of a backdated reading against these stays and tombstones, as soon as
         that is possible. ``is_time_given``: the event is an entry that a client has backdated."""
         if not doubtful:
             return
@@ -188,9 +190,9 @@ class LateReadings:
         if reading.read_ms is not None:
             at = hybrid.from_ms(max(0, physical_ms - now.mono_ms + reading.read_ms))
         latest = latest_plausible_time(shared, now)
-        for mark in stays.marks_of(plate):
-            if mark in reading.doubtful and time_of(mark) > latest:
-                self._backdate(mark, at)
+        for tombstone in stays.tombstones_of(plate):
+            if tombstone in reading.doubtful and time_of(tombstone) > latest:
+                self._backdate(tombstone, at)
         if reading.is_restored:
             at = 0
         causes = {stay_cause(it) for it in reading.doubtful if len(it) == STAY_FIELDS}
@@ -214,12 +216,12 @@ class LateReadings:
             copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == reading.entry)
             shared.replica.mint(removals.discard(plate, open_dots(copies)), physical_ms)
 
-    def _backdate(self, mark: Mark, at: HybridTime) -> None:
+    def _backdate(self, tombstone: Tombstone, at: HybridTime) -> None:
         """Restamp an exit from the future, so that it precedes the time ``at`` on the clock of
         every member."""
         shared = self._shared
         left_ms = hybrid.physical_ms(at) - shared.settings.clock_spread_ms_max
-        event = shared.replica.mint_at(restamped_exit(mark), hybrid.from_ms(max(1, left_ms)))
+        event = shared.replica.mint_at(restamped_exit(tombstone), hybrid.from_ms(max(1, left_ms)))
         dot = event.origin, event.seq
-        shared.replica.intended_times_ms[dot] = hybrid.physical_ms(time_of(mark))
+        shared.replica.intended_times_ms[dot] = hybrid.physical_ms(time_of(tombstone))
         shared.clock_offsets.note_delayed(dot)

@@ -1,7 +1,7 @@
 """Recognises imported rows whose cars came and left under version 0.1.0.
 
-That version derived the id of a row from the hash of the file and the line number, and dropped an
-exit mark (tombstone) as soon as every member had it. So neither the row's id nor a mark shows that
+That version derived the id of a row from the hash of the file and the line number, and dropped a
+tombstone as soon as every member had it. So neither the row's id nor a tombstone shows that
 the row is known. Only the stored effects of requests show that, and they are kept for one day.
 """
 
@@ -24,14 +24,14 @@ class LegacyImports:
 
     def __init__(self, stays: Stays) -> None:
         self._left_ms: dict[str, int] = {}
-        """Plate -> the time of its last exit, if no mark is left of it."""
+        """Plate -> the time of its last exit, if no tombstone is left of it."""
         self._imported_ms: dict[tuple[int, str, int], int] = {}
         """(line, plate, gate) -> the time of the import."""
         for request, (time, verb, key, _, _, gate, _, _) in stays.requests.items():
             # This version's ids are random, so few pass for a line number below 16 million.
             if verb == VERB_IMPORT and not request[-LINE_BYTES]:
                 self._imported_ms[_line_of(request), without_region(key), gate] = physical_ms(time)
-            elif verb == VERB_EXIT and not stays.marks_of(key):
+            elif verb == VERB_EXIT and not stays.tombstones_of(key):
                 plate = without_region(key)
                 self._left_ms[plate] = max(physical_ms(time), self._left_ms.get(plate, 0))
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.readings.car_events import legs, passages
-from parkingd.carpark.readings.car_events.exit_answers import exit_of_mark
+from parkingd.carpark.readings.car_events.exit_answers import exit_of_tombstone
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.carpark.readings.car_events.near_matches import (
     completed_key,
@@ -22,7 +22,7 @@ from parkingd.carpark.readings.recording import (
 )
 from parkingd.carpark.readings.waiting_cars import WaitingCars
 from parkingd.core.cars.stays import VERB_REREAD, stay_since_ms
-from parkingd.core.events.records import GATE, STAY_FIELDS, Mark, Stay, dot_of, time_of
+from parkingd.core.events.records import GATE, STAY_FIELDS, Stay, Tombstone, dot_of, time_of
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
@@ -141,7 +141,7 @@ class PassageRecording:
             return Entry(leg.plate, command.gate, dot, since_ms, warnings)
         if record is None or len(record) == STAY_FIELDS:
             return Exit(leg.plate, command.gate, "none", None, dot, warnings)
-        return exit_of_mark(record, dot, warnings)
+        return exit_of_tombstone(record, dot, warnings)
 
     # --- backing out ----------------------------------------------------------------------
 
@@ -174,7 +174,9 @@ class PassageRecording:
             shared.replica.mint(note, shared.event_time_ms(now))
         return outcome
 
-    def _recent_record(self, command: BackOut, plate: str | None, now: Now) -> Stay | Mark | None:
+    def _recent_record(
+        self, command: BackOut, plate: str | None, now: Now
+    ) -> Stay | Tombstone | None:
         """The gate's latest entry or exit of this plate or a look-alike."""
         stays = self._shared.replica.state.stays
         read_ms = self._read_ms(command, now)

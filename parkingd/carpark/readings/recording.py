@@ -21,7 +21,7 @@ from parkingd.carpark.readings.car_events.entries import (
 )
 from parkingd.carpark.readings.car_events.exit_answers import (
     MATCHED_WORDS,
-    exit_of_mark,
+    exit_of_tombstone,
     replayed_exit,
     stay_seconds,
 )
@@ -50,8 +50,8 @@ from parkingd.core.events.records import (
     ORIGIN,
     PLATE,
     SINCE,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     time_of,
 )
@@ -188,10 +188,12 @@ class Recording:
         self._late_readings.order(event, doubtful, now, is_time_given=command.time_ms is not None)
         self._note_time_source(command, (event.origin, event.seq), at, now)
         warnings: tuple[str, ...] = (WARNING_MISSED_EXIT,) if inside else unread
-        marks = () if at is None else replica.state.stays.marks_of(plate)
+        tombstones = () if at is None else replica.state.stays.tombstones_of(plate)
         # An entry that replaces the first record of a request ends its later records too.
         kept = (stay for stay in inside if stay in replica.state.stays.visible(plate))
-        if at is not None and any(at <= time_of(mark) <= plausible for mark in marks):
+        if at is not None and any(
+            at <= time_of(tombstone) <= plausible for tombstone in tombstones
+        ):
             warnings = (WARNING_LEFT_LATER,)
         elif not all(is_before(s, at, plausible) for s in kept) and self._is_dated(command, now):
             # The car has entered again since then, and the later stay takes precedence. The
@@ -253,12 +255,14 @@ class Recording:
         if at is None or command.time_ms is None:
             return None
         state = self._shared.replica.state
-        for mark in state.stays.marks_of(plate):  # A buffered reading may follow the car's exit.
-            since_ms = mark[SINCE] if time_of(mark) >= at else None
+        for tombstone in state.stays.tombstones_of(
+            plate
+        ):  # A buffered reading may follow the car's exit.
+            since_ms = tombstone[SINCE] if time_of(tombstone) >= at else None
             if since_ms is not None and abs(command.time_ms - since_ms) < state.metadata.reread_ms:
                 self._rereads.record_request_id(plate, request, now, came=True)
                 warnings = (WARNING_READ_AGAIN, WARNING_LEFT_LATER)
-                return Entry(plate, gate, dot_of(mark), since_ms, warnings)
+                return Entry(plate, gate, dot_of(tombstone), since_ms, warnings)
         return None
 
     def _exit(self, command: RecordExit, now: Now) -> Outcome:
@@ -325,7 +329,7 @@ class Recording:
     def _duplicate_exit(
         self,
         plate: str,
-        recent_exit: Mark | None,
+        recent_exit: Tombstone | None,
         command: RecordExit,
         at: HybridTime | None,
         now: Now,
@@ -334,12 +338,16 @@ class Recording:
         the exit that the gate has just recorded for this car or a look-alike."""
         stays = self._shared.replica.state.stays
         plausible = self._latest_plausible(command, now)
-        marks = [mark for mark in stays.marks_of(plate) if not is_withdrawn(stays, mark)]
+        tombstones = [
+            tombstone
+            for tombstone in stays.tombstones_of(plate)
+            if not is_withdrawn(stays, tombstone)
+        ]
         if at is None or command.time_ms is None:
-            earlier = (mark for mark in marks if is_before(mark, at, plausible))
+            earlier = (tombstone for tombstone in tombstones if is_before(tombstone, at, plausible))
             latest = max(earlier, key=time_of, default=None)
         else:  # Buffered readings may come in any order.
-            latest = min(marks, key=lambda mark: abs(time_of(mark) - at), default=None)
+            latest = min(tombstones, key=lambda it: abs(time_of(it) - at), default=None)
         read = self._read_at(command, at, now)
         if not self._rereads.is_duplicate(latest, command.gate, read, came=False):
             latest = recent_exit
@@ -364,7 +372,7 @@ class Recording:
         merged = (
             (same_car(latest[PLATE]),) if latest is recent_exit and latest[PLATE] != plate else ()
         )
-        return replace(exit_of_mark(latest, dot, (WARNING_READ_AGAIN, *merged)), plate=plate)
+        return replace(exit_of_tombstone(latest, dot, (WARNING_READ_AGAIN, *merged)), plate=plate)
 
     # --- shared by entries and exits -------------------------------------------------------
 
@@ -380,9 +388,9 @@ class Recording:
         self._shared.replies.when_decided(note)
 
     def _may_be_later_visit(
-        self, known: Stay | Mark | None, at: HybridTime | None, now: Now
+        self, known: Stay | Tombstone | None, at: HybridTime | None, now: Now
     ) -> bool:
-        """Whether this stay or exit mark may be later than a backdated reading, because another
+        """Whether this stay or tombstone may be later than a backdated reading, because another
         node's fast clock has stamped it. Treating the reading as a duplicate would then move the
         stay or exit into an earlier visit."""
         shared = self._shared
@@ -442,13 +450,13 @@ class Recording:
             late_ms = backdating_ms(self._shared, command, now)
             if not late_ms:
                 return None
-            left = self._shared.replica.state.stays.latest_mark_time(plate)
+            left = self._shared.replica.state.stays.latest_tombstone_time(plate)
             if (
                 self._shared.is_strong
                 and not is_exit
                 and left > self._latest_plausible(command, now)
             ):
-                return None  # That mark would hide the entry, so it is restamped first.
+                return None  # That tombstone would hide the entry, so it is restamped first.
             time_ms = physical_ms - late_ms
         if time_ms > physical_ms + AHEAD_MS_MAX:
             return Failure(
@@ -463,7 +471,7 @@ class Recording:
         return command.time_ms is not None or not self._shared.clock.is_time_unknown(now)
 
     def _latest_plausible(self, command: Track | RecordExit, now: Now) -> HybridTime:
-        """The limit up to which the timestamp of a stay or exit mark is trusted when this reading
+        """The limit up to which the timestamp of a stay or tombstone is trusted when this reading
         is ordered. A later timestamp counts as wrong: see `is_before`."""
         if command.time_ms is not None or command.asked_ms is None:
             return HYBRID_MAX
@@ -471,8 +479,8 @@ class Recording:
 
     def _doubtful_records(
         self, command: Track | RecordExit, plate: str, at: HybridTime | None, now: Now
-    ) -> tuple[Stay | Mark, ...]:
-        """The stays and exit marks against which this reading cannot be ordered yet: see
+    ) -> tuple[Stay | Tombstone, ...]:
+        """The stays and tombstones against which this reading cannot be ordered yet: see
         `late_readings`."""
         if at is not None and command.time_ms is None:
             return self._late_readings.doubtful_records(plate, now)
@@ -521,15 +529,15 @@ def backdating_ms(shared: NodeContext, command: Reading, now: Now) -> int:
 
 def _exit_of_stay_at(
     stays: Stays, plate: str, at: HybridTime | None, latest: HybridTime
-) -> Mark | None:
+) -> Tombstone | None:
     """The exit that later ended the stay which the car had at the time ``at``. It may be a
     duplicate of the exit at ``at``: a client that gives up may report the same exit to another
     node, under another request id. ``latest``: see `is_before`."""
     if at is None:
         return None
-    for mark in stays.marks_of(plate):
-        since_ms = mark[SINCE]
+    for tombstone in stays.tombstones_of(plate):
+        since_ms = tombstone[SINCE]
         had_entered = since_ms is not None and since_ms <= hybrid.physical_ms(at)
-        if had_entered and not is_before(mark, at, latest):
-            return mark
+        if had_entered and not is_before(tombstone, at, latest):
+            return tombstone
     return None

@@ -39,8 +39,8 @@ from parkingd.core.events.records import (
     ORIGIN,
     PLATE,
     STAY_FIELDS,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     time_of,
 )
@@ -88,7 +88,7 @@ def reread_entry(stay: Stay, cause: bytes | None) -> Enter:
     return body._replace(cause=cause, flags=body.flags & ~FLAG_REDATED | FLAG_REREAD)
 
 
-def _read_ms(known: Stay | Mark) -> int:
+def _read_ms(known: Stay | Tombstone) -> int:
     """The wall time in milliseconds at which the car was read. An import may be much later."""
     if len(known) == STAY_FIELDS and is_imported(known):
         return stay_since_ms(known)
@@ -165,9 +165,15 @@ class Rereads:
         return None
 
     def is_duplicate(
-        self, known: Stay | Mark | None, gate: int, now: Now, *, came: bool, ms: int | None = None
+        self,
+        known: Stay | Tombstone | None,
+        gate: int,
+        now: Now,
+        *,
+        came: bool,
+        ms: int | None = None,
     ) -> bool:
-        """Whether a reading at this gate and time is a duplicate of this stay or exit mark. ``ms``:
+        """Whether a reading at this gate and time is a duplicate of this stay or tombstone. ``ms``:
         an upper limit of the window."""
         if known is None or known[GATE] != gate:
             return False
@@ -200,14 +206,18 @@ class Rereads:
             replica.mint(removals.merge(stay[PLATE], cause, earlier), physical_ms)
         return event.origin, event.seq
 
-    def left_again(self, mark: Mark, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
+    def left_again(
+        self, tombstone: Tombstone, request: bytes | None, now: Now, at: HybridTime | None
+    ) -> Dot:
         """Handle a duplicate reading of an exit. Returns the dot of the event that represents it.
         ``at`` is as in `came_again`."""
-        self.record_request_id(mark[PLATE], request, now, came=False)
-        is_earlier = at is not None and at <= time_of(mark) and not self.is_future(mark, now)
-        if is_earlier or not self._is_in_doubt(mark, now):
-            return dot_of(mark)
-        event = self._record(restamped_exit(mark), now, at)
+        self.record_request_id(tombstone[PLATE], request, now, came=False)
+        is_earlier = (
+            at is not None and at <= time_of(tombstone) and not self.is_future(tombstone, now)
+        )
+        if is_earlier or not self._is_in_doubt(tombstone, now):
+            return dot_of(tombstone)
+        event = self._record(restamped_exit(tombstone), now, at)
         return event.origin, event.seq
 
     def _is_comparable(self, stay: Stay) -> bool:
@@ -216,11 +226,11 @@ class Rereads:
         may have been set back since the stay was stamped."""
         return self._shared.clock.was_agreed or self._shared.clock_offsets.of(stay) is not None
 
-    def _is_in_doubt(self, known: Stay | Mark, now: Now) -> bool:
+    def _is_in_doubt(self, known: Stay | Tombstone, now: Now) -> bool:
         """Whether the car may have passed in the other direction since this entry or exit."""
         return self._may_miss_cars() or self.is_future(known, now)
 
-    def is_future(self, known: Stay | Mark, now: Now) -> bool:
+    def is_future(self, known: Stay | Tombstone, now: Now) -> bool:
         """Whether a fast clock has stamped this entry or exit."""
         return time_of(known) > hybrid.latest_of(self._shared.event_time_ms(now))
 

@@ -20,7 +20,7 @@ from typing import Final
 from parkingd.carpark.readings.car_events import hand_counts, legs, passages
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.core.events.kinds import MATCHED_NONE
-from parkingd.core.events.records import GATE, MATCHED, PLATE, STAY_FIELDS, Mark, Stay, time_of
+from parkingd.core.events.records import GATE, MATCHED, PLATE, STAY_FIELDS, Stay, Tombstone, time_of
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, HybridTime, Now
@@ -65,7 +65,9 @@ class WaitingCars:
             if is_unreadable(plate) or is_unreadable(other):
                 within_ms = UNREADABLE_MS if waits else 0
             if not self._are_distinct(plate, other, read):
-                left = stays.latest_mark_time(plate)  # A car that has left since is another one.
+                left = stays.latest_tombstone_time(
+                    plate
+                )  # A car that has left since is another one.
                 inside = tuple(stay for stay in stays.visible(other) if time_of(stay) > left)
         stay = max(
             inside, key=lambda it: (not rereads.is_future(it, read), time_of(it)), default=None
@@ -107,7 +109,7 @@ class WaitingCars:
         self._rereads.record_request_id(plate, request, now, came=True)
         return self.correct(stay, plate, text, now), (*warnings, WARNING_CORRECTED)
 
-    def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Mark | None:
+    def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Tombstone | None:
         """The earlier exit of this car, or one that the gate has just recorded for a look-alike."""
         if earlier.key:
             named = legs.latest_record(self._shared.replica.state.stays, earlier.key)
@@ -116,10 +118,10 @@ class WaitingCars:
         other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
         if other is None or other == plate or folded(other) != folded(plate):
             return None
-        mark = legs.latest_record(self._shared.replica.state.stays, other)
-        if mark is None or len(mark) == STAY_FIELDS or is_unreadable(plate):
+        tombstone = legs.latest_record(self._shared.replica.state.stays, other)
+        if tombstone is None or len(tombstone) == STAY_FIELDS or is_unreadable(plate):
             return None
-        return mark if self._rereads.is_duplicate(mark, gate, read, came=False) else None
+        return tombstone if self._rereads.is_duplicate(tombstone, gate, read, came=False) else None
 
     def spellings(self, plate: str | None, gate: int, read_ms: int) -> list[str]:
         """The keys under which the gate may just have recorded this car. ``plate`` is None if it is
@@ -141,7 +143,7 @@ class WaitingCars:
         note = partial(self._rereads.last_cars.note, plate, gate, now.mono_ms, came=True)
         self._shared.replies.when_decided(note)
 
-    def withdraw(self, record: Stay | Mark, now: Now) -> Dot:
+    def withdraw(self, record: Stay | Tombstone, now: Now) -> Dot:
         """Take an entry or exit back, with its effect on the count."""
         event = legs.withdraw(self._shared, record, now)
         if len(record) != STAY_FIELDS and record[MATCHED] == MATCHED_NONE:
@@ -156,6 +158,6 @@ class WaitingCars:
         passages.note_withdrawn(self._shared, placed.leg)
 
 
-def _warnings(plate: str, record: Stay | Mark) -> tuple[str, ...]:
+def _warnings(plate: str, record: Stay | Tombstone) -> tuple[str, ...]:
     other = record[PLATE]
     return (WARNING_READ_AGAIN,) if other == plate else (WARNING_READ_AGAIN, same_car(other))

@@ -1,7 +1,7 @@
 """The events that advance the horizon of the count: see `core.lot.horizon`.
 
-The *horizon* is the time before which the estimated count ignores exit marks (tombstones). It moves
-by one day each day, and further if the replicated state has too many exit marks. An exit that the
+The *horizon* is the time before which the estimated count ignores tombstones. It moves
+by one day each day, and further if the replicated state has too many tombstones. An exit that the
 horizon passes is forgotten, so the stay that this exit has ended is removed in the same batch.
 """
 
@@ -10,23 +10,23 @@ from __future__ import annotations
 from itertools import islice
 from typing import Final
 
-from parkingd.core.cars.mark_collection import oldest_marks
+from parkingd.core.cars.old_tombstones import oldest_tombstones
 from parkingd.core.count.history import History
 from parkingd.core.count.selection import Selection
 from parkingd.core.events.kinds import Removal, Setting
-from parkingd.core.events.records import marked_at
+from parkingd.core.events.records import tombstone_time
 from parkingd.core.lot.horizon import Horizon, departed_setting, horizon_of
 from parkingd.core.time.hybrid import DAY, end_of_ms, from_ms, latest_of
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
 from parkingd.protocol.clock.cluster_clock import LASTING_MS
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.values import removals
 
-STEP_MARKS_MAX: Final = 2_000
+STEP_TOMBSTONES_MAX: Final = 2_000
 STEP_REMOVALS_MAX: Final = 200
-"""The most marks that one step passes, and the most stays that it removes. One step is taken each
-second."""
+"""The most tombstones that one step passes, and the most stays that it removes. One step is taken
+each second."""
 
 
 class HorizonSteps:
@@ -74,20 +74,22 @@ def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:
     days = (from_ms(shared.clock.expiry_time_ms(now)) - horizon.began) // DAY
     by_age = horizon.first_time + days * DAY
     stays = shared.replica.state.stays
-    if stays.mark_count <= exit_marks.MARKS_MAX:
+    if stays.tombstone_count <= tombstone_collector.TOMBSTONES_MAX:
         return by_age
     latest = latest_of(shared.clock.cluster_time_ms(now))
-    oldest = oldest_marks(stays, HYBRID_MAX, exit_marks.SLICE_MAX, latest)
-    can_drop = bool(oldest_marks(stays, horizon.time + 1, exit_marks.SLICE_MAX, latest))
-    return by_age if can_drop or not oldest else max(by_age, marked_at(oldest[-1]))
+    oldest = oldest_tombstones(stays, HYBRID_MAX, tombstone_collector.SLICE_MAX, latest)
+    can_drop = bool(
+        oldest_tombstones(stays, horizon.time + 1, tombstone_collector.SLICE_MAX, latest)
+    )
+    return by_age if can_drop or not oldest else max(by_age, tombstone_time(oldest[-1]))
 
 
 def _step_limit(history: History) -> HybridTime:
     """The latest time to which the horizon of the count may advance in one step."""
-    marks = (it.end for it in history.ended())
+    tombstones = (it.end for it in history.ended())
     unmatched = [*history.anonymous[:STEP_REMOVALS_MAX], *history.pairing.exit_of.values()]
     return min(
-        next(islice(marks, STEP_MARKS_MAX - 1, None), HYBRID_MAX),
+        next(islice(tombstones, STEP_TOMBSTONES_MAX - 1, None), HYBRID_MAX),
         next(islice(sorted(it.end for it in unmatched), STEP_REMOVALS_MAX - 1, None), HYBRID_MAX),
     )
 

@@ -118,7 +118,7 @@ class DisputedRereads:
         for stay in cars.values():
             plate = stay[PLATE]
             own_cause = restamp_cause(readings[dot_of(stay)])
-            is_inside = time_of(stay) > stays.latest_mark_time(plate)
+            is_inside = time_of(stay) > stays.latest_tombstone_time(plate)
             is_only = all(it == stay for it in stays.visible(plate))
             if is_inside and is_only and stays.request_effect(own_cause) is None:
                 same = tuple(it for it in corrected if folded(it[PLATE]) == folded(plate))
@@ -135,9 +135,11 @@ class DisputedRereads:
         if name != shared.settings.name or not is_read_again(latest):
             return
         merges = (
-            it for it in stays.marks_of(plate) if removals.replacing_entry(it) == dot_of(latest)
+            it
+            for it in stays.tombstones_of(plate)
+            if removals.replacing_entry(it) == dot_of(latest)
         )
-        doubles = {restamp_cause(request) for mark in merges for request in mark[CAUSES]}
+        doubles = {restamp_cause(request) for tombstone in merges for request in tombstone[CAUSES]}
         for stay in earlier:
             if (cause := stay_cause(stay)) in doubles:
                 removal = removals.merge(plate, stay_cause(latest), (cause,), (dot_of(stay),))
@@ -160,7 +162,7 @@ class DisputedRereads:
         if (effect := stays.requests.get(cause)) is not None:
             came = min(came, effect[EFFECT_TIME])
         if any(
-            stays.visible(it[PLATE]) or came <= stays.latest_mark_time(it[PLATE])
+            stays.visible(it[PLATE]) or came <= stays.latest_tombstone_time(it[PLATE])
             for it in candidates
         ):
             return
@@ -189,6 +191,8 @@ def _left_before(stays: Stays, cause: bytes, reading: bytes) -> bool:
     if (entry := stays.requests.get(cause)) is None:
         return False
     read = stays.requests[reading][EFFECT_TIME]
-    exits = (it for it in stays.marks_of(entry[EFFECT_PLATE]) if not is_of_removal(it))
-    earlier = sum(1 for mark in exits if cause in mark[CAUSES] and time_of(mark) < read)
+    exits = (it for it in stays.tombstones_of(entry[EFFECT_PLATE]) if not is_of_removal(it))
+    earlier = sum(
+        1 for tombstone in exits if cause in tombstone[CAUSES] and time_of(tombstone) < read
+    )
     return earlier > 0 and earlier == stays.closing_count(cause)

@@ -23,8 +23,8 @@ from parkingd.core.events.records import (
     SINCE,
     STAY_FIELDS,
     TIME,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     time_of,
 )
@@ -56,9 +56,9 @@ SLICE_MAX: Final = 500
 
 
 class _Misdated(NamedTuple):
-    """A stay or exit mark with a wrong time, and the period whose clock offset stamped it."""
+    """A stay or tombstone with a wrong time, and the period whose clock offset stamped it."""
 
-    record: Stay | Mark
+    record: Stay | Tombstone
     period: Period
 
 
@@ -107,14 +107,14 @@ class Restamping:
                 if self._restamp(record, period, offset_ms - period.offset_ms):
                     count += 1
             else:
-                self._restamp_removal(cast("Mark", record), now)
+                self._restamp_removal(cast("Tombstone", record), now)
                 count += 1
         if count:
             shared.clock_offsets.save()
         return count
 
     def _find(self, offset_ms: int) -> None:
-        """Queue for repair the stays and exit marks that were stamped while the clock was wrong."""
+        """Queue for repair the stays and tombstones that were stamped while the clock was wrong."""
         shared = self._shared
         wrong = {
             period
@@ -143,7 +143,7 @@ class Restamping:
             is_newer = shared.clock_offsets.minted_in(dot_of(record)) != period
             if is_newer and (period in resumed or self._has_given_time(record)):
                 continue  # It is newer than the wrong clock, and its time was given or repaired.
-            if not time_of(record):  # A removal's mark uses its time only for expiry.
+            if not time_of(record):  # A removal's tombstone uses its time only for expiry.
                 if period in wrong and period.offset_ms < offset_ms:
                     misdated.append(_Misdated(record, period))
                 continue
@@ -162,8 +162,8 @@ class Restamping:
         later = [it for it in reversed(misdated) if it.period.offset_ms < offset_ms]
         self._waiting.extend(earlier + later)
 
-    def _has_given_time(self, record: Stay | Mark) -> bool:
-        """Whether this stay or exit mark has exactly the time that a client or an imported row
+    def _has_given_time(self, record: Stay | Tombstone) -> bool:
+        """Whether this stay or tombstone has exactly the time that a client or an imported row
         gave."""
         if len(record) == STAY_FIELDS and has_time_of_row(record) and not is_corrected(record):
             return True
@@ -207,25 +207,27 @@ class Restamping:
         is_lower_bound = offset_ms == self._lower_bound_ms
         return STEP_MS_MIN if is_lower_bound else self._shared.settings.clock_spread_ms_max
 
-    def _as_by_clock(self, records: list[Stay | Mark]) -> list[Stay | Mark]:
-        """These stays and exit marks, each with the time that this node's clock gave it in place of
+    def _as_by_clock(self, records: list[Stay | Tombstone]) -> list[Stay | Tombstone]:
+        """These stays and tombstones, each with the time that this node's clock gave it in place of
         a time that a client gave. Also forgets the remembered clock times of all other stays and
-        exit marks."""
+        tombstones."""
         times = self._by_clock
         if not times:
             return records
         self._by_clock = {dot: times[dot] for dot in map(dot_of, records) if dot in times}
         dated = [(*it[:TIME], times.get(dot_of(it), time_of(it)), *it[PLATE:]) for it in records]
-        return cast("list[Stay | Mark]", dated)
+        return cast("list[Stay | Tombstone]", dated)
 
-    def _restamp_removal(self, mark: Mark, now: Now) -> None:
+    def _restamp_removal(self, tombstone: Tombstone, now: Now) -> None:
         """Create a new tombstone for this removal, which names the same request ids. A slow clock
-        has stamped the old tombstone (``mark``), so it would expire too early."""
+        has stamped the old tombstone (``tombstone``), so it would expire too early."""
         shared = self._shared
-        shared.replica.mint(removals.closing(mark[PLATE], mark[CAUSES]), shared.event_time_ms(now))
+        shared.replica.mint(
+            removals.closing(tombstone[PLATE], tombstone[CAUSES]), shared.event_time_ms(now)
+        )
 
-    def _restamp(self, record: Stay | Mark, period: Period, moved_ms: int) -> bool:
-        """Record one stay or exit mark again with the corrected time. Returns False if it was
+    def _restamp(self, record: Stay | Tombstone, period: Period, moved_ms: int) -> bool:
+        """Record one stay or tombstone again with the corrected time. Returns False if it was
         removed meanwhile or needs no repair."""
         replica = self._shared.replica
         is_kept = replica.state.stays.has(record[PLATE], dot_of(record))

@@ -1,1 +1,1 @@
-"""The cars inside: an observed-remove set of stays, with exit marks as tombstones."""
+"""The cars inside: an observed-remove set of stays, with timestamped tombstones."""

@@ -1,4 +1,4 @@
-"""Erasure of plates from the stored stays, exit marks and request effects.
+"""Erasure of plates from the stored stays, tombstones and request effects.
 
 `erased` defines the key that replaces a plate. This module applies that replacement to a
 `StayTable`. `Stays.erase` calls it, and keeps the counters of visible stays up to date.
@@ -13,8 +13,8 @@ from parkingd.core.events.erased import (
     Until,
     erased_among,
     erased_effect,
-    erased_mark,
     erased_stay,
+    erased_tombstone,
 )
 from parkingd.core.events.records import (
     EFFECT_PLATE,
@@ -31,7 +31,7 @@ def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
 
 
 def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) -> None:
-    """Replace the plates of these erased keys in all stays and marks up to the given times."""
+    """Replace the plates of these erased keys in all stays and tombstones up to the given times."""
     table.erasure_stamp = object()
     for key, time in until.items():
         table.erased[key] = max(time, table.erased.get(key, 0))
@@ -45,9 +45,9 @@ def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) ->
         for stay in table.stays_of(key):
             if (new_stay := erased_stay(stay, table.erased)) is not stay:
                 table.replace_stay(key, stay, new_stay)
-        for mark in table.marks_of(key):
-            if (new_mark := erased_mark(mark, table.erased)) is not mark:
-                table.replace_mark(key, mark, new_mark)
+        for tombstone in table.tombstones_of(key):
+            if (new_tombstone := erased_tombstone(tombstone, table.erased)) is not tombstone:
+                table.replace_tombstone(key, tombstone, new_tombstone)
 
 
 def erase_requests(table: StayTable, keys: Collection[str]) -> None:

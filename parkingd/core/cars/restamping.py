@@ -13,8 +13,8 @@ from parkingd.core.events.records import (
     CAUSES,
     PLATE,
     SINCE,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     stay_cause,
     time_of,
@@ -23,11 +23,11 @@ from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, dot_cause
 
 
-def restamped_exit(mark: Mark, moved_ms: int = 0) -> Exit:
+def restamped_exit(tombstone: Tombstone, moved_ms: int = 0) -> Exit:
     """The body of the event that restamps this exit. ``moved_ms`` is added to the recorded
     beginning of the stay that the exit ended."""
-    _, _, _, plate, gate, request, causes, matched, since = mark
-    dot = dot_of(mark)
+    _, _, _, plate, gate, request, causes, matched, since = tombstone
+    dot = dot_of(tombstone)
     if request is None and matched == MATCHED_NONE:
         request = dot_cause(dot)  # Under this id the exit is listed as unmatched.
     if since is not None:
@@ -47,17 +47,17 @@ def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
     return Enter(plate, gate, stay_cause(stay), covers, raw, since, flags, tuple(later))
 
 
-def next_visit(stays: StayTable, mark: Mark, latest: HybridTime) -> HybridTime | None:
-    """When the car came back after the exit of ``mark``, whose true time is unknown; None if the
-    car did not come back.
+def next_visit(stays: StayTable, tombstone: Tombstone, latest: HybridTime) -> HybridTime | None:
+    """When the car came back after the exit of ``tombstone``, whose true time is unknown; None if
+    the car did not come back.
 
     The result is the time of the plate's latest entry that meets three conditions:
       - The exit does not name the entry's request.
       - The entry is later than the start of the stay that the exit ended.
       - The entry is not in the future, that is, not after ``latest``.
     """
-    began = from_ms(mark[SINCE] or 0)
+    began = from_ms(tombstone[SINCE] or 0)
     earliest = began if began <= latest else 0
-    known = stays.stays_of(mark[PLATE])
-    times = (time_of(stay) for stay in known if stay_cause(stay) not in mark[CAUSES])
+    known = stays.stays_of(tombstone[PLATE])
+    times = (time_of(stay) for stay in known if stay_cause(stay) not in tombstone[CAUSES])
     return max((time for time in times if earliest < time <= latest), default=None)

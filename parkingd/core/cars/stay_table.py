@@ -1,7 +1,7 @@
-"""The memory layout of stays and exit marks, and the indexes that find them.
+"""The memory layout of stays and tombstones, and the indexes that find them.
 
-Records are exact tuples (see `records`) in one dict for stays and one for marks. The *slot* of a
-plate is its value in such a dict. It holds a single record without a container, or a tuple of
+Records are exact tuples (see `records`) in one dict for stays and one for tombstones. The *slot* of
+a plate is its value in such a dict. It holds a single record without a container, or a tuple of
 several. A stay that was not read recently is packed into bytes (see `packed_stays`). 100,000 cars
 take about 20 MB this way, and the garbage collector tracks none of them.
 
@@ -30,10 +30,10 @@ from parkingd.core.events.records import (
     PLATE,
     SEQ,
     TIME,
-    Mark,
     Record,
     RequestEffect,
     Stay,
+    Tombstone,
     dot_of,
     stay_cause,
 )
@@ -41,13 +41,13 @@ from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, withou
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 
 STALE_ORDER_ENTRIES_MAX: Final = 1_024
-"""`mark_order` is compacted when its stale entries outnumber the marks by more than this. Most
-entries become stale because the next exit of the same car covers the mark."""
+"""`tombstone_order` is compacted when its stale entries outnumber the tombstones by more than this.
+Most entries become stale because the next exit of the same car covers the tombstone."""
 
 PACK_BATCH_MAX: Final = 2_000
 """The number of stays packed in one call, which takes 3 ms."""
 
-_R = TypeVar("_R", Stay, Mark)
+_R = TypeVar("_R", Stay, Tombstone)
 _K = TypeVar("_K", str, bytes)
 
 
@@ -118,7 +118,7 @@ class UnsavedChanges:
 
 
 class StayTable:
-    """The stays, exit marks and request effects of one replica."""
+    """The stays, tombstones and request effects of one replica."""
 
     def __init__(self) -> None:
         self._entries: dict[str, Stay | tuple[Stay, ...] | bytes] = {}
@@ -128,13 +128,14 @@ class StayTable:
         self._packed = PackedStays(self._entries)
         self._unpacked: deque[str] = deque()
         """The keys of slots that are candidates for packing."""
-        self._marks: dict[str, Mark | tuple[Mark, ...]] = {}
+        self._tombstones: dict[str, Tombstone | tuple[Tombstone, ...]] = {}
         self._by_cause: dict[bytes, Stay | tuple[Stay, ...]] = {}
         """The unpacked stays by cause. `stays_of_cause` also finds the packed ones."""
-        self.mark_order: dict[ReplicaId, list[tuple[int, str]]] = {}
-        """Origin -> (seq, plate) of its marks, ascending. Some of these marks may be gone."""
+        self.tombstone_order: dict[ReplicaId, list[tuple[int, str]]] = {}
+        """Origin -> (seq, plate) of its tombstones, ascending. Some of these tombstones may be
+        gone."""
         self._stale_order_entries = 0
-        """An upper bound of the entries in `mark_order` whose mark is gone."""
+        """An upper bound of the entries in `tombstone_order` whose tombstone is gone."""
         self._spellings: dict[str, dict[str, None]] = {}
         """Bare key -> its other spellings: keys with a region, and keys of version 0.1.0."""
         self.erased: dict[str, HybridTime] = {}
@@ -147,7 +148,7 @@ class StayTable:
         without comparing the content."""
         self.requests: dict[bytes, RequestEffect] = {}
         self.stay_count = 0
-        self.mark_count = 0
+        self.tombstone_count = 0
         self.unsaved = UnsavedChanges()
 
     # --- lookups -------------------------------------------------------------------------
@@ -164,9 +165,9 @@ class StayTable:
         """All stored stays of this plate, including hidden ones."""
         return slot_records(self._entry(self.slot_key(plate)))
 
-    def marks_of(self, plate: str) -> tuple[Mark, ...]:
-        """The stored exit marks (tombstones) of this plate."""
-        return slot_records(self._marks.get(self.slot_key(plate)))
+    def tombstones_of(self, plate: str) -> tuple[Tombstone, ...]:
+        """The stored tombstones of this plate."""
+        return slot_records(self._tombstones.get(self.slot_key(plate)))
 
     def stays_of_cause(self, cause: bytes) -> tuple[Stay, ...]:
         """All stored stays with this cause (the id of the request that created them)."""
@@ -194,27 +195,27 @@ class StayTable:
         )
 
     def has(self, plate: str, dot: Dot) -> bool:
-        """Whether a stay or mark with this dot is stored."""
+        """Whether a stay or tombstone with this dot is stored."""
         return (
             find_by_dot(self.stays_of(plate), dot) is not None
-            or find_by_dot(self.marks_of(plate), dot) is not None
+            or find_by_dot(self.tombstones_of(plate), dot) is not None
         )
 
-    def latest_mark_time(self, plate: str) -> HybridTime:
-        """The time of the latest exit mark of this plate; -1 if there is none."""
+    def latest_tombstone_time(self, plate: str) -> HybridTime:
+        """The time of the latest tombstone of this plate; -1 if there is none."""
         return self._exit_time(self.slot_key(plate))
 
     def _exit_time(self, key: str) -> HybridTime:
-        entry = self._marks.get(key)
+        entry = self._tombstones.get(key)
         if entry is None:
             return -1
         if isinstance(entry[SEQ], int):
             return entry[TIME]
-        return max([mark[TIME] for mark in slot_records(entry)])
+        return max([tombstone[TIME] for tombstone in slot_records(entry)])
 
     def is_stored(self, key: str) -> bool:
-        """Whether a stay or an exit mark is stored under exactly this key."""
-        return key in self._entries or key in self._marks
+        """Whether a stay or a tombstone is stored under exactly this key."""
+        return key in self._entries or key in self._tombstones
 
     def bare_keys(self) -> Iterable[str]:
         """The plates that are stored under another spelling: with a region, or as version 0.1.0
@@ -222,7 +223,7 @@ class StayTable:
         return self._spellings.keys()
 
     def spellings(self, key: str) -> tuple[str, ...]:
-        """The other keys under which a stay or exit mark of this plate may be stored. ``key`` has
+        """The other keys under which a stay or tombstone of this plate may be stored. ``key`` has
         no region."""
         return tuple(self._spellings.get(key, ()))
 
@@ -233,12 +234,15 @@ class StayTable:
     # --- scans ---------------------------------------------------------------------------
 
     def plates(self) -> Iterable[str]:
-        """Every plate with a stay or a mark."""
-        return [*self._entries, *(plate for plate in self._marks if plate not in self._entries)]
+        """Every plate with a stay or a tombstone."""
+        return [
+            *self._entries,
+            *(plate for plate in self._tombstones if plate not in self._entries),
+        ]
 
-    def keys_with_several_marks(self) -> list[str]:
-        """The keys under which more than one exit mark is stored."""
-        return [key for key, entry in self._marks.items() if not isinstance(entry[SEQ], int)]
+    def keys_with_several_tombstones(self) -> list[str]:
+        """The keys under which more than one tombstone is stored."""
+        return [key for key, entry in self._tombstones.items() if not isinstance(entry[SEQ], int)]
 
     def entry_plates(self) -> list[str]:
         """A cheap, consistent copy of all plates that have a stay, visible or hidden."""
@@ -261,16 +265,21 @@ class StayTable:
             start = text.find(f"\n{UNREADABLE}", end)
         return list(filter(is_unreadable, found))
 
-    def unreadable_marks(self) -> list[Mark]:
-        """The marks of all cars whose plate could not be read."""
-        return [mark for key in filter(is_unreadable, self._marks) for mark in self.marks_of(key)]
+    def unreadable_tombstones(self) -> list[Tombstone]:
+        """The tombstones of all cars whose plate could not be read."""
+        return [
+            tombstone
+            for key in filter(is_unreadable, self._tombstones)
+            for tombstone in self.tombstones_of(key)
+        ]
 
     def records(self) -> list[Record]:
-        """Every stay and mark."""
+        """Every stay and tombstone."""
         return list(self.cut())
 
     def cut(self, more: Iterable[Record] = ()) -> Cut:
-        """Every stay and mark, and ``more``. The view is consistent because records are immutable.
+        """Every stay and tombstone, and ``more``. The view is consistent because records are
+        immutable.
 
         Takes 10 ms for a million cars if no plate has two stays, which is the common case.
         """
@@ -282,7 +291,7 @@ class StayTable:
             for entry in compress(entries, map(not_, is_single)):
                 others += cast("tuple[Stay, ...]", entry)
             keys, entries = list(compress(keys, is_single)), list(compress(entries, is_single))
-        others.extend(_all_records(self._marks, self.mark_count))
+        others.extend(_all_records(self._tombstones, self.tombstone_count))
         others.extend(more)
         return Cut(self._packed, keys, cast("list[Stay | bytes]", entries), others)
 
@@ -338,29 +347,30 @@ class StayTable:
 
     def _forget_spelling(self, plate: str) -> None:
         others = self._spellings.get(without_region(plate), {})
-        if plate in others and not (self.stays_of(plate) or self.marks_of(plate)):
+        if plate in others and not (self.stays_of(plate) or self.tombstones_of(plate)):
             del others[plate]
             if not others:
                 del self._spellings[without_region(plate)]
 
     def _note_stale_order_entry(self) -> None:
-        """Count a dropped mark, and compact `mark_order` when due: 0.1 s for 300,000 marks."""
+        """Count a dropped tombstone, and compact `tombstone_order` when due: 0.1 s for 300,000
+        tombstones."""
         self._stale_order_entries += 1
-        if self._stale_order_entries <= self.mark_count + STALE_ORDER_ENTRIES_MAX:
+        if self._stale_order_entries <= self.tombstone_count + STALE_ORDER_ENTRIES_MAX:
             return
         self._stale_order_entries = 0
-        kept: dict[ReplicaId, set[int]] = {origin: set() for origin in self.mark_order}
-        for seq, origin, *_ in _all_records(self._marks, self.mark_count):
+        kept: dict[ReplicaId, set[int]] = {origin: set() for origin in self.tombstone_order}
+        for seq, origin, *_ in _all_records(self._tombstones, self.tombstone_count):
             kept[origin].add(seq)
-        for origin, order in self.mark_order.items():
+        for origin, order in self.tombstone_order.items():
             seqs = kept[origin]
             order[:] = [entry for entry in order if entry[SEQ] in seqs]
 
     def merge_slots(self, plate: str, key: str) -> None:
-        """Move the stays and exit marks of this plate, so that they are stored under ``key``, the
+        """Move the stays and tombstones of this plate, so that they are stored under ``key``, the
         hash that replaces the erased plate."""
         _move(self._slots, plate, key)
-        _move(self._marks, plate, key)
+        _move(self._tombstones, plate, key)
 
     def replace_stay(self, key: str, stay: Stay, erased: Stay) -> None:
         """Replace ``stay``, which is stored under ``key``, with its copy whose plate is erased."""
@@ -368,14 +378,15 @@ class StayTable:
         _replace_in_slot(self._by_cause, stay_cause(stay), stay, erased)
         self._note_replaced(stay[PLATE], erased)
 
-    def replace_mark(self, key: str, mark: Mark, erased: Mark) -> None:
-        """Replace ``mark``, which is stored under ``key``, with its copy whose plate is erased."""
-        _replace_in_slot(self._marks, key, mark, erased)
-        order = self.mark_order[mark[ORIGIN]]
-        order[bisect_left(order, (mark[SEQ], ""))] = (mark[SEQ], key)
-        self._note_replaced(mark[PLATE], erased)
+    def replace_tombstone(self, key: str, tombstone: Tombstone, erased: Tombstone) -> None:
+        """Replace ``tombstone``, which is stored under ``key``, with its copy whose plate is
+        erased."""
+        _replace_in_slot(self._tombstones, key, tombstone, erased)
+        order = self.tombstone_order[tombstone[ORIGIN]]
+        order[bisect_left(order, (tombstone[SEQ], ""))] = (tombstone[SEQ], key)
+        self._note_replaced(tombstone[PLATE], erased)
 
-    def _note_replaced(self, plate: str, record: Stay | Mark) -> None:
+    def _note_replaced(self, plate: str, record: Stay | Tombstone) -> None:
         self.unsaved.records.append(record)
         spellings = self._spellings.get(without_region(plate), {})
         spellings.pop(plate, None)

@@ -1,10 +1,10 @@
-"""Which cars are inside: an observed-remove set of stays, with exit marks as tombstones.
+"""Which cars are inside: an observed-remove set of stays, with timestamped tombstones.
 
 The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018).
 
 Terms:
-  - An entry creates a *stay*, and an exit leaves a *mark*.
-  - Any event may *cover* the dots of other events, which removes their stays and marks.
+  - An entry creates a *stay*, and an exit leaves a *tombstone*.
+  - Any event may *cover* the dots of other events, which removes their stays and tombstones.
   - The *cause* of a stay is the id of the request that created it, or else the stay's own dot.
     Stays with the same cause are one car. There are several if a request was retried on another
     node, or a stay was corrected twice.
@@ -12,9 +12,9 @@ Terms:
     arrive later.
 
 A stay is *visible*, that is, its car is inside, if it meets three conditions
-(docs/internals/cars.md#stays-and-exit-marks):
-  1. It is later than the latest mark of its plate. If several nodes have recorded its request, the
-     earliest time counts. So a late retry does not bring back a car that has left.
+(docs/internals/cars.md#stays-and-tombstones):
+  1. It is later than the latest tombstone of its plate. If several nodes have recorded its request,
+     the earliest time counts. So a late retry does not bring back a car that has left.
   2. Its cause is not closed. An exit closes a cause for all stays. A removal, or an entry that
      replaces an older entry, spares the stays that an operator has corrected on another node.
   3. It *represents* its car: it is the greatest stay of its cause. A corrected stay is greater than
@@ -24,9 +24,9 @@ A stay is *visible*, that is, its car is inside, if it meets three conditions
 
 Invariants:
   1. Visibility depends only on the set of applied events, not on their order.
-  2. `early` holds the dots that were covered before they arrived. The stay or mark of such an event
-     is never inserted, but the dots that the event covers are still removed.
-  3. A mark is collected only when it hides nothing: see `mark_collection`.
+  2. `early` holds the dots that were covered before they arrived. The stay or tombstone of such an
+     event is never inserted, but the dots that the event covers are still removed.
+  3. A tombstone is collected only when it hides nothing: see `old_tombstones`.
   4. `visible_count`, `conflicts` and `sums` always equal the result of a full scan.
 
 `stay_table` has the memory layout, and `erasure` replaces erased plates.
@@ -74,16 +74,16 @@ from parkingd.core.events.records import (
     SEQ,
     STAY_FIELDS,
     TIME,
-    Mark,
     Record,
     RequestEffect,
     Stay,
     StayExtra,
+    Tombstone,
     dot_of,
     is_of_removal,
-    marked_at,
     stay_cause,
     thinned,
+    tombstone_time,
 )
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms, physical_ms
@@ -176,14 +176,14 @@ def stay_effect(stay: Stay) -> RequestEffect:
 
 
 class Stays(StayTable):
-    """The cars inside, the exit marks of those that left, and the effects of recent requests."""
+    """The cars inside, the tombstones of those that left, and the effects of recent requests."""
 
     def __init__(self, ambiguous_ms: int = 2_000) -> None:
         super().__init__()
         self._closed: dict[bytes, int] = {}
-        """Cause -> the number of exit marks that close it."""
+        """Cause -> the number of tombstones that close it."""
         self._removed: dict[bytes, int] = {}
-        """Cause -> the number of removal marks that close it."""
+        """Cause -> the number of removal tombstones that close it."""
         self._ambiguous = from_ms(ambiguous_ms)
         self.early: dict[Dot, None] = {}
         self.conflicts: dict[str, None] = {}
@@ -195,9 +195,10 @@ class Stays(StayTable):
         self.visible_count = 0
         self.sums = StaySums()
         self.exit_count = self.unmatched_count = 0
-        """The number of marks that exits have left, and how many of those exits matched no stay."""
+        """The number of tombstones that exits have left, and how many of those exits matched no
+        stay."""
         self.watchers: set[Callable[[str], None]] = set()
-        """Called with the key of each slot whose marks or visible stays may change."""
+        """Called with the key of each slot whose tombstones or visible stays may change."""
 
     # --- what is inside ------------------------------------------------------------------
 
@@ -208,9 +209,9 @@ class Stays(StayTable):
         entry = self._entry(plate)
         if entry is None:
             return ()
-        if isinstance(entry[SEQ], int) and plate not in self._marks:  # The common case.
+        if isinstance(entry[SEQ], int) and plate not in self._tombstones:  # The common case.
             return (entry,) if self._represents(entry) else ()
-        return self.open_after(slot_records(entry), self.latest_mark_time(plate))
+        return self.open_after(slot_records(entry), self.latest_tombstone_time(plate))
 
     def open_after(self, stays: Iterable[Stay], left: HybridTime) -> tuple[Stay, ...]:
         """Select the stays that count as inside if their car last left at the time ``left``."""
@@ -220,7 +221,7 @@ class Stays(StayTable):
         """The visible stays of this plate, for use in scans. Unlike `visible`, this leaves packed
         stays packed, so two calls may return equal stays that are not the same object."""
         packed = self._entries.get(plate)
-        if type(packed) is not bytes or plate in self._marks:
+        if type(packed) is not bytes or plate in self._tombstones:
             return self.visible(plate)
         cause = cause_of(packed)
         if cause in self._closed or cause in self._removed:
@@ -327,7 +328,7 @@ class Stays(StayTable):
         ``time``, no other spelling and no erasure, and the request is new."""
         return not (
             plate in self._entries
-            or (plate in self._marks and self._exit_time(plate) >= time)
+            or (plate in self._tombstones and self._exit_time(plate) >= time)
             or request in self._by_cause
             or self._packed.plate_of(request) is not None
             or request in self.requests
@@ -355,7 +356,7 @@ class Stays(StayTable):
         return any(map(is_corrected, self.stays_of_cause(request)))
 
     def closing_count(self, request: bytes) -> int:
-        """How many exit marks, of any plate, name this request id as ended."""
+        """How many tombstones, of any plate, name this request id as ended."""
         return self._closed.get(request, 0) + self._removed.get(request, 0)
 
     def remember(self, request: bytes, effect: RequestEffect) -> None:
@@ -370,8 +371,8 @@ class Stays(StayTable):
     def remember_record(self, record: Record) -> None:
         """Store the effect of the request that created this stay, when the stay itself is not kept.
 
-        Other records need nothing. The effect that belongs to a mark was stored when the mark was
-        created, and is part of every snapshot.
+        Other records need nothing. The effect that belongs to a tombstone was stored when the
+        tombstone was created, and is part of every snapshot.
         """
         if len(record) == STAY_FIELDS and record[CAUSE] is not None:
             self.remember(record[CAUSE], stay_effect(record))
@@ -395,11 +396,15 @@ class Stays(StayTable):
         """
         time = effect[EFFECT_TIME]
         if request in self._closed or request in self._removed:
-            for mark in self.marks_of(effect[EFFECT_PLATE]):
+            for tombstone in self.tombstones_of(effect[EFFECT_PLATE]):
                 # An exit names the stays that it matched first, and then those of earlier visits.
-                ended = mark[CAUSES] if is_of_removal(mark) else mark[CAUSES][: mark[MATCHED]]
+                ended = (
+                    tombstone[CAUSES]
+                    if is_of_removal(tombstone)
+                    else tombstone[CAUSES][: tombstone[MATCHED]]
+                )
                 if request in ended:
-                    time = max(time, marked_at(mark))
+                    time = max(time, tombstone_time(tombstone))
         return time
 
     def forget_requests(
@@ -432,7 +437,7 @@ class Stays(StayTable):
     # --- changes -------------------------------------------------------------------------
 
     def cover(self, plate: str, covers: Iterable[Dot], context: CausalContext) -> None:
-        """Remove the stays and exit marks with these dots. A dot whose event has not arrived is
+        """Remove the stays and tombstones with these dots. A dot whose event has not arrived is
         added to `early`, so that its record is never inserted."""
         self.note_erased_keys(plate)
         for dot in covers:
@@ -442,8 +447,8 @@ class Stays(StayTable):
                 self.drop(plate, dot)
 
     def drop(self, plate: str, dot: Dot) -> bool:
-        """Remove the stay or mark with this dot; False if it is not stored."""
-        return self.remove_stay(plate, dot) or self._remove_mark_of(plate, dot)
+        """Remove the stay or tombstone with this dot; False if it is not stored."""
+        return self.remove_stay(plate, dot) or self._remove_tombstone_of(plate, dot)
 
     def add_stay(self, stay: Stay, *, save: bool = True) -> None:
         """Insert a stay. Its dot must not be stored already, or have been removed by another
@@ -467,7 +472,7 @@ class Stays(StayTable):
         entries = self._entries
         if (
             plate not in entries
-            and (plate not in self._marks or self._exit_time(plate) < time - self._ambiguous)
+            and (plate not in self._tombstones or self._exit_time(plate) < time - self._ambiguous)
             and not self.stays_of_cause(cause)
             and cause not in self._closed
             and cause not in self._removed
@@ -485,12 +490,12 @@ class Stays(StayTable):
         entries[plate] = slot_of((*self.stays_of(plate), stay))
         self._by_cause[cause] = slot_of((*slot_records(self._by_cause.get(cause)), stay))
         self._count(plates)
-        self._note_ambiguity(stay, self.marks_of(plate))
+        self._note_ambiguity(stay, self.tombstones_of(plate))
 
     def add_stays(self, stays: Sequence[Stay], *, save: bool = True) -> None:
         """Insert many stays as `add_stay` does, with a fast path for the common case: the car has
         no other stay, and no exit that could hide this one."""
-        entries, marks, by_cause = self._entries, self._marks, self._by_cause
+        entries, tombstones, by_cause = self._entries, self._tombstones, self._by_cause
         closed, removed = self._closed, self._removed
         unsaved: list[Record] = self.unsaved.records if save else []
         put = self._packed.put
@@ -502,7 +507,7 @@ class Stays(StayTable):
                 (erased and erased_key(plate) in erased)
                 or cause is None
                 or plate in entries
-                or (plate in marks and self._exit_time(plate) >= time - self._ambiguous)
+                or (plate in tombstones and self._exit_time(plate) >= time - self._ambiguous)
                 or cause in by_cause
                 or cause in closed
                 or cause in removed
@@ -530,22 +535,22 @@ class Stays(StayTable):
             self._remove_stay(stay)
         return stay is not None
 
-    def discard(self, record: Stay | Mark) -> None:
+    def discard(self, record: Stay | Tombstone) -> None:
         """Remove exactly this record because it is corrupt, without remembering a request
         effect."""
         for stay in self.stays_of(record[PLATE]):
             if stay == record:
                 self._remove_stay(stay, remember=False)
                 return
-        self._remove_mark_of(record[PLATE], dot_of(record))
+        self._remove_tombstone_of(record[PLATE], dot_of(record))
 
-    def restore(self, record: Stay | Mark) -> None:
+    def restore(self, record: Stay | Tombstone) -> None:
         """Insert an intact record, possibly in place of a discarded one with the same dot."""
         self.unsaved.dropped.pop(dot_of(record), None)
         if len(record) == STAY_FIELDS:
             self.add_stay(record)
         else:
-            self.add_mark(record)
+            self.add_tombstone(record)
 
     def _remove_stay(self, stay: Stay, *, remember: bool = True) -> None:
         plate = self.slot_key(stay[PLATE])
@@ -568,70 +573,72 @@ class Stays(StayTable):
         self.stay_count -= 1
         self.unsaved.dropped[stay[ORIGIN], stay[SEQ]] = None
 
-    def add_mark(self, mark: Mark, *, save: bool = True) -> None:
-        """Insert a mark (tombstone), which hides the stays of the request ids that it names. The
-        mark of an exit also hides the earlier stays of its plate; the mark of a removal does
+    def add_tombstone(self, tombstone: Tombstone, *, save: bool = True) -> None:
+        """Insert a tombstone, which hides the stays of the request ids that it names. The tombstone
+        of an exit also hides the earlier stays of its plate; the tombstone of a removal does
         not."""
-        seq, origin, _, plate, _, _, causes, _, _ = mark
+        seq, origin, _, plate, _, _, causes, _, _ = tombstone
         if not plate.isascii():
             self._note_spelling(plate)
         if save:
-            self.unsaved.records.append(mark)
+            self.unsaved.records.append(tombstone)
         if ERASED in plate:
             self.note_erased_keys(plate)
         key = self.slot_key(plate)
-        marks = self._marks
+        tombstones = self._tombstones
         plates = self._plates_of_causes(key, causes)  # Usually none: the exit covers its stay.
         if plates:
             self._uncount(plates)
-        marks[key] = (*slot_records(marks[key]), mark) if key in marks else mark
-        closed = self._removed if is_of_removal(mark) else self._closed
+        tombstones[key] = (
+            (*slot_records(tombstones[key]), tombstone) if key in tombstones else tombstone
+        )
+        closed = self._removed if is_of_removal(tombstone) else self._closed
         for cause in causes:
             closed[cause] = closed.get(cause, 0) + 1
         if plates:
             self._count(plates)
-            self._note_ambiguity(mark, self.stays_of(key))
-        self._count_mark(key, mark, 1)
-        order = self.mark_order.setdefault(origin, [])
+            self._note_ambiguity(tombstone, self.stays_of(key))
+        self._count_tombstone(key, tombstone, 1)
+        order = self.tombstone_order.setdefault(origin, [])
         if order and seq <= order[-1][SEQ]:
             insort(order, (seq, plate))
         else:
             order.append((seq, plate))
 
-    def _remove_mark_of(self, plate: str, dot: Dot) -> bool:
-        mark = find_by_dot(self.marks_of(plate), dot)
-        if mark is not None:
-            self._remove_mark(mark)
-        return mark is not None
+    def _remove_tombstone_of(self, plate: str, dot: Dot) -> bool:
+        tombstone = find_by_dot(self.tombstones_of(plate), dot)
+        if tombstone is not None:
+            self._remove_tombstone(tombstone)
+        return tombstone is not None
 
-    def _remove_mark(self, mark: Mark) -> None:
-        plate, causes = mark[PLATE], mark[CAUSES]
+    def _remove_tombstone(self, tombstone: Tombstone) -> None:
+        plate, causes = tombstone[PLATE], tombstone[CAUSES]
         key = self.slot_key(plate)
         plates = self._plates_of_causes(key, causes)
         self._uncount(plates)
-        remove_from_slot(self._marks, key, mark)
+        remove_from_slot(self._tombstones, key, tombstone)
         if not plate.isascii():
             self._forget_spelling(plate)
-        self._reopen(mark)
+        self._reopen(tombstone)
         self._count(plates)
-        self._count_mark(key, mark, -1)
-        self.unsaved.dropped[mark[ORIGIN], mark[SEQ]] = None
+        self._count_tombstone(key, tombstone, -1)
+        self.unsaved.dropped[tombstone[ORIGIN], tombstone[SEQ]] = None
         self._note_stale_order_entry()
 
-    def thin(self, mark: Mark) -> None:
-        """Drop all request ids from this exit mark, so that it hides stays by time only. The caller
-        must ensure that no stay is hidden only by those ids: see `mark_collection.hidden_by`."""
-        thin = thinned(mark)
-        marks = self.marks_of(mark[PLATE])
-        self._marks[self.slot_key(mark[PLATE])] = slot_of(
-            tuple([thin if each is mark else each for each in marks])
+    def thin(self, tombstone: Tombstone) -> None:
+        """Drop all request ids from this tombstone, so that it hides stays by time only. The caller
+        must ensure that no stay is hidden only by those ids: see `old_tombstones.hidden_by`."""
+        thin = thinned(tombstone)
+        tombstones = self.tombstones_of(tombstone[PLATE])
+        self._tombstones[self.slot_key(tombstone[PLATE])] = slot_of(
+            tuple([thin if each is tombstone else each for each in tombstones])
         )
-        self._reopen(mark)
+        self._reopen(tombstone)
         self.unsaved.records.append(thin)
 
-    def _reopen(self, mark: Mark) -> None:
-        closed = self._removed if is_of_removal(mark) else self._closed
-        for cause in mark[CAUSES]:
+    def _reopen(self, tombstone: Tombstone) -> None:
+        closed = self._removed if is_of_removal(tombstone) else self._closed
+        for cause in tombstone[CAUSES]:
             if closed[cause] == 1:
                 del closed[cause]
             else:
@@ -666,11 +673,11 @@ class Stays(StayTable):
 
     # --- incremental counters ------------------------------------------------------------
 
-    def _count_mark(self, key: str, mark: Mark, change: int) -> None:
-        self.mark_count += change
-        if not is_of_removal(mark):
+    def _count_tombstone(self, key: str, tombstone: Tombstone, change: int) -> None:
+        self.tombstone_count += change
+        if not is_of_removal(tombstone):
             self.exit_count += change
-            if not mark[MATCHED]:
+            if not tombstone[MATCHED]:
                 self.unmatched_count += change
         for watcher in self.watchers:
             watcher(key)
@@ -716,7 +723,7 @@ class Stays(StayTable):
         return stay
 
     def _note_ambiguity(
-        self, record: Stay | Mark, others: tuple[Stay, ...] | tuple[Mark, ...]
+        self, record: Stay | Tombstone, others: tuple[Stay, ...] | tuple[Tombstone, ...]
     ) -> None:
         origin, time, plate = record[ORIGIN], record[TIME], record[PLATE]
         # Records of one origin are causally ordered, so their order is never ambiguous.

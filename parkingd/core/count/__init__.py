@@ -1,1 +1,1 @@
-"""The number of cars that are likely inside: a view of the stays, the exit marks and the time."""
+"""The number of cars that are likely inside: a view of the stays, the tombstones and the time."""

@@ -87,7 +87,7 @@ class EvidenceTable:
             passed = takewhile(lambda it: it.end <= reading.horizon, self.history.ended())
             self._mark_all(stays.slot_key(it.plate) for it in (*passed, *self._waiting_exits))
         if reading.reread != old.reread:
-            self._mark_all(stays.keys_with_several_marks())
+            self._mark_all(stays.keys_with_several_tombstones())
         if reading.has_kinds != old.has_kinds:
             self._mark_all(
                 slot for slot, found in self._evidence.items() if isinstance(found, list)

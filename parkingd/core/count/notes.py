@@ -1,6 +1,6 @@
 """The additional facts that a node keeps in the replicated state for the setting `count likely`.
 
-- An exit leaves the plate's earlier exit marks in place, because they hold the lengths of the car's
+- An exit leaves the plate's earlier tombstones in place, because they hold the lengths of the car's
   earlier stays.
 - The removal of a stay that no exit has ended carries a *note* with the start of that stay. The
   count can then assign a misread exit to this car, instead of to another car.
@@ -12,12 +12,12 @@ from collections.abc import Sequence
 from typing import Final
 
 from parkingd.core.cars.stays import Stays, stay_since_ms
-from parkingd.core.events.records import NOTE_PREFIX, SINCE, TIME, Mark, Stay, time_of
+from parkingd.core.events.records import NOTE_PREFIX, SINCE, TIME, Stay, Tombstone, time_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime
 
-MARKS_KEPT: Final = 32
-"""The earlier exit marks that a plate keeps: those of a month, for a car that leaves daily."""
+TOMBSTONES_KEPT: Final = 32
+"""The earlier tombstones that a plate keeps: those of a month, for a car that leaves daily."""
 
 COUNTED_NOTE: Final = NOTE_PREFIX + b"hand count"
 """The note that the removed stay was one of the cars of the last count by hand."""
@@ -46,21 +46,22 @@ def noted_start(cause: bytes) -> HybridTime | None:
     return from_ms(int.from_bytes(cause.removeprefix(_SINCE_NOTE), "big"))
 
 
-def earlier_marks(stays: Stays, plate: str, latest: HybridTime) -> list[Mark]:
-    """The exit marks of this plate that a new exit may leave in place, the oldest first. A mark
-    that hides a stay is not among them, because it is removed together with that stay."""
+def earlier_tombstones(stays: Stays, plate: str, latest: HybridTime) -> list[Tombstone]:
+    """The tombstones of this plate that a new exit may leave in place, the oldest first. A
+    tombstone that hides a stay is not among them, because it is removed together with that stay."""
     before = min([latest + 1, *map(time_of, stays.stays_of(plate))])
-    marks = (it for it in stays.marks_of(plate) if 0 < it[TIME] < before)
-    return sorted(marks, key=time_of)
+    tombstones = (it for it in stays.tombstones_of(plate) if 0 < it[TIME] < before)
+    return sorted(tombstones, key=time_of)
 
 
-def kept_marks(earlier: Sequence[Mark], count_time: HybridTime) -> set[Mark]:
-    """Select the earlier exit marks that the count still needs: the latest ones, and those without
+def kept_tombstones(earlier: Sequence[Tombstone], count_time: HybridTime) -> set[Tombstone]:
+    """Select the earlier tombstones that the count still needs: the latest ones, and those without
     which a car that has left would count as inside again. ``count_time`` is the time of the last
     count by hand."""
     subtracting = [
-        mark
-        for mark in earlier
-        if (since_ms := mark[SINCE]) is None or from_ms(since_ms) <= count_time < mark[TIME]
+        tombstone
+        for tombstone in earlier
+        if (since_ms := tombstone[SINCE]) is None
+        or from_ms(since_ms) <= count_time < tombstone[TIME]
     ]
-    return {*earlier[-MARKS_KEPT:], *subtracting[-MARKS_KEPT:]}
+    return {*earlier[-TOMBSTONES_KEPT:], *subtracting[-TOMBSTONES_KEPT:]}

@@ -14,11 +14,11 @@ from parkingd.core.events.records import (
     PLATE,
     SINCE,
     TIME,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     is_of_removal,
-    marked_at,
+    tombstone_time,
 )
 from parkingd.core.time.hybrid import HOUR, end_of_ms, from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId, dot_cause
@@ -87,8 +87,8 @@ class Reading(NamedTuple):
 
 
 def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) -> list[Evidence]:
-    """The visits and exits of the plate with the key ``slot``: its open visits, and what its exit
-    marks after ``reading.horizon`` show."""
+    """The visits and exits of the plate with the key ``slot``: its open visits, and what its
+    tombstones after ``reading.horizon`` show."""
     evidence: list[Evidence] = []
     first_night_end = HYBRID_MAX
 
@@ -96,31 +96,35 @@ def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) 
         return Kind.OVERNIGHTER if first_night_end <= end_of_ms(start) else Kind.VISITOR
 
     inside = stays.seen(slot)
-    if marks := [it for it in stays.marks_of(slot) if marked_at(it) > reading.horizon]:
-        exits, removals = _exits_and_removals(marks)
+    if tombstones := [
+        it for it in stays.tombstones_of(slot) if tombstone_time(it) > reading.horizon
+    ]:
+        exits, removals = _exits_and_removals(tombstones)
         starts = [*removals, *map(_start, stays.stays_of(slot))]
         exit_times: list[HybridTime] = []
         finished_since_ms: list[int] = []
         left_earlier = {start for start, it in removals.items() if LEFT_EARLIER_NOTE in it[CAUSES]}
-        for mark, start in _distinct_exits(exits, starts, reading.reread):
-            end = mark[TIME]
+        for tombstone, start in _distinct_exits(exits, starts, reading.reread):
+            end = tombstone[TIME]
             if start is None or start in left_earlier:
-                evidence.append(UnmatchedExit(end, mark[PLATE], mark[GATE]))
+                evidence.append(UnmatchedExit(end, tombstone[PLATE], tombstone[GATE]))
                 continue
-            evidence.append(FinishedVisit(end, start, mark[PLATE], kind_at(start), mark[GATE]))
+            evidence.append(
+                FinishedVisit(end, start, tombstone[PLATE], kind_at(start), tombstone[GATE])
+            )
             exit_times.append(end)
             finished_since_ms.append(physical_ms(start))
             if reading.has_kinds and end - start > NIGHT:
                 first_night_end = min(first_night_end, end)
         restored = {*map(stay_since_ms, inside), *finished_since_ms}
-        for start, mark in removals.items():
-            end = end_of_ms(marked_at(mark))  # A removal has only the millisecond.
+        for start, tombstone in removals.items():
+            end = end_of_ms(tombstone_time(tombstone))  # A removal has only the millisecond.
             if physical_ms(start) not in restored and not any(
                 start < it <= end for it in exit_times
             ):
-                by_hand = COUNTED_NOTE in mark[CAUSES]
+                by_hand = COUNTED_NOTE in tombstone[CAUSES]
                 evidence.append(
-                    Visit(start, *dot_of(mark), mark[PLATE], kind_at(start), end, by_hand)
+                    Visit(start, *dot_of(tombstone), tombstone[PLATE], kind_at(start), end, by_hand)
                 )
     for stay in inside:
         start = _start(stay)
@@ -130,46 +134,52 @@ def evidence_of(stays: Stays, slot: str, reading: Reading, *, has_ticket: bool) 
 
 
 def _distinct_exits(
-    exits: Sequence[Mark], starts: Sequence[HybridTime], reread: HybridTime
-) -> Iterator[tuple[Mark, HybridTime | None]]:
+    exits: Sequence[Tombstone], starts: Sequence[HybridTime], reread: HybridTime
+) -> Iterator[tuple[Tombstone, HybridTime | None]]:
     """Each exit with the start of its stay, if it has one. An exit that two nodes have recorded
     appears once. ``starts`` has the start times of the plate's stored and removed stays."""
     previous, previous_start = 0, None
-    for mark in exits:
-        time, since_ms = mark[TIME], mark[SINCE]
+    for tombstone in exits:
+        time, since_ms = tombstone[TIME], tombstone[SINCE]
         if since_ms is None:  # The node that recorded the exit may not have had the entry yet.
             start = max((it for it in starts if previous < it <= time), default=None)
         else:
             start = from_ms(since_ms)
         if start is None:
-            if not _is_second_record(mark, exits, reread):
-                yield mark, None
+            if not _is_second_record(tombstone, exits, reread):
+                yield tombstone, None
         elif previous_start is None or physical_ms(start) != physical_ms(previous_start):
-            yield mark, start
+            yield tombstone, start
         previous, previous_start = time, start
 
 
-def _is_second_record(mark: Mark, exits: Sequence[Mark], reread: HybridTime) -> bool:
+def _is_second_record(tombstone: Tombstone, exits: Sequence[Tombstone], reread: HybridTime) -> bool:
     """Whether this unmatched exit is a duplicate of one that another node has recorded. The other
     exit must be earlier, or must have matched a stay."""
-    own_place = exits.index(mark)
+    own_place = exits.index(tombstone)
     return any(
-        it[GATE] == mark[GATE] and abs(it[TIME] - mark[TIME]) <= reread
+        it[GATE] == tombstone[GATE] and abs(it[TIME] - tombstone[TIME]) <= reread
         for place, it in enumerate(exits)
         if it[SINCE] or place < own_place
     )
 
 
-def _exits_and_removals(marks: Sequence[Mark]) -> tuple[list[Mark], dict[HybridTime, Mark]]:
-    """Split marks into exits and removals. Returns the exits that no removal has withdrawn, in time
-    order, and a dict from the start of each removed stay to its first removal."""
-    marks = sorted(marks, key=lambda it: (marked_at(it), dot_of(it)))
-    closed = {cause: it for it in reversed(marks) if is_of_removal(it) for cause in it[CAUSES]}
+def _exits_and_removals(
+    tombstones: Sequence[Tombstone],
+) -> tuple[list[Tombstone], dict[HybridTime, Tombstone]]:
+    """Split tombstones into exits and removals. Returns the exits that no removal has withdrawn, in
+    time order, and a dict from the start of each removed stay to its first removal."""
+    tombstones = sorted(tombstones, key=lambda it: (tombstone_time(it), dot_of(it)))
+    closed = {cause: it for it in reversed(tombstones) if is_of_removal(it) for cause in it[CAUSES]}
     if not closed:
-        return marks, {}
-    exits = [it for it in marks if not is_of_removal(it) and dot_cause(dot_of(it)) not in closed]
+        return tombstones, {}
+    exits = [
+        it for it in tombstones if not is_of_removal(it) and dot_cause(dot_of(it)) not in closed
+    ]
     return exits, {
-        start: mark for cause, mark in closed.items() if (start := noted_start(cause)) is not None
+        start: tombstone
+        for cause, tombstone in closed.items()
+        if (start := noted_start(cause)) is not None
     }
 
 

@@ -26,11 +26,11 @@ from parkingd.core.events.records import (
     TIME,
     UNREAD_FIELDS,
     Listed,
-    Mark,
     RequestEffect,
     Stay,
+    Tombstone,
     UnknownRecord,
-    marked_at,
+    tombstone_time,
 )
 from parkingd.core.plates.normalization import misread_key
 from parkingd.core.time.ids import HybridTime
@@ -176,13 +176,15 @@ def _without_erased_reading(event: Event, body: Enter | Exit, until: Until) -> E
     return event if is_kept else event._replace(body=body._replace(raw=None))
 
 
-def erased_record(record: Stay | Mark | UnknownRecord, until: Until) -> Stay | Mark | UnknownRecord:
-    """The stay or mark with its erased plate replaced; the same object if it has none."""
+def erased_record(
+    record: Stay | Tombstone | UnknownRecord, until: Until
+) -> Stay | Tombstone | UnknownRecord:
+    """The stay or tombstone with its erased plate replaced; the same object if it has none."""
     if len(record) == UNREAD_FIELDS:
         return record
     if len(record) == STAY_FIELDS:
         return erased_stay(record, until)
-    return erased_mark(record, until)
+    return erased_tombstone(record, until)
 
 
 def is_entry_erased(entry: Listed, until: Until) -> bool:
@@ -202,10 +204,10 @@ def erased_stay(stay: Stay, until: Until) -> Stay:
     return (seq, origin, time, key, gate, cause, extra)
 
 
-def erased_mark(mark: Mark, until: Until) -> Mark:
-    """The mark with its erased plate replaced; the same object if its plate is not erased."""
-    key = plate_at(mark[PLATE], marked_at(mark), until)
-    return mark if key == mark[PLATE] else (*mark[:PLATE], key, *mark[GATE:])
+def erased_tombstone(tombstone: Tombstone, until: Until) -> Tombstone:
+    """The tombstone with its erased plate replaced; the same object if its plate is not erased."""
+    key = plate_at(tombstone[PLATE], tombstone_time(tombstone), until)
+    return tombstone if key == tombstone[PLATE] else (*tombstone[:PLATE], key, *tombstone[GATE:])
 
 
 def erased_effect(effect: RequestEffect, until: Until) -> RequestEffect:

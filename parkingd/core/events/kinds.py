@@ -103,17 +103,17 @@ class Enter(NamedTuple):
 
 
 class Exit(NamedTuple):
-    """A car left: removes the records that it covers, and leaves an exit mark that hides every
+    """A car left: removes the records that it covers, and leaves a tombstone that hides every
     earlier stay of the plate.
 
-    To *cover* a record is to name its dot in ``covers``. The exit mark is a tombstone.
+    To *cover* a record is to name its dot in ``covers``.
     """
 
     plate: str
     gate: int
     request: bytes | None
     covers: tuple[Dot, ...] = ()
-    """The dots of the stays and older marks of this plate that the origin had seen."""
+    """The dots of the stays and older tombstones of this plate that the origin had seen."""
     causes: tuple[bytes, ...] = ()
     """The causes of the covered stays. Every stay with one of them ends, whatever its plate."""
     matched: int = MATCHED_NONE

@@ -1,7 +1,7 @@
 """Records: the bulk state, as exact tuples so that a million cars fit in memory.
 
-A *stay* is one car inside. An *exit mark* is the tombstone that an exit leaves
-(docs/internals/cars.md#stays-and-exit-marks). An *unread event* has a kind that this version does
+A *stay* is one car inside. A *tombstone* is the record that an exit leaves
+(docs/internals/cars.md#stays-and-tombstones). An *unread event* has a kind that this version does
 not know (see `unknown`). A *list entry* is one known plate (see `plate_list`). Every record begins
 with its dot, seq first, so that the records of one origin sort by age. The number of fields
 identifies the kind of a record. A *request effect* lets a node answer a retried request (P9).
@@ -27,14 +27,14 @@ Stay: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, bytes | None, Stay
 """(seq, origin, time, plate, gate, cause, extra). The cause is None if it is the stay's own dot.
 The extra is None if all its fields are empty."""
 
-Mark: TypeAlias = tuple[
+Tombstone: TypeAlias = tuple[
     int, ReplicaId, HybridTime, str, int, bytes | None, tuple[bytes, ...], int, int | None
 ]
 """(seq, origin, time, plate, gate, request, causes, matched, since). Since is the wall time, in
 milliseconds, at which the ended stay began.
 
-A removal also leaves a mark if the removed stays have request ids. Such a mark has the time 0, so
-it hides no stay by time, and its since is the time of the removal.
+A removal also leaves a tombstone if the removed stays have request ids. Such a tombstone has the
+time 0, so it hides no stay by time, and its since is the time of the removal.
 """
 
 UnknownRecord: TypeAlias = tuple[int, ReplicaId, int, bytes]
@@ -43,7 +43,7 @@ UnknownRecord: TypeAlias = tuple[int, ReplicaId, int, bytes]
 Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str, tuple[str, Terms]]
 """(seq, origin, time, plate, access, until, group, (reason, terms)); see `events.Listing`."""
 
-Record: TypeAlias = Stay | Mark | UnknownRecord | Listed
+Record: TypeAlias = Stay | Tombstone | UnknownRecord | Listed
 
 RequestEffect: TypeAlias = tuple[HybridTime, int, str, ReplicaId, int, int, int, int | None]
 """What a request did: (time, verb, plate, origin, seq, gate, matched, since). A request that wrote
@@ -53,11 +53,11 @@ a register has the register's key, in upper case, in place of the plate."""
 SEQ: Final = 0
 ORIGIN: Final = 1
 
-# Stays, marks and list entries.
+# Stays, tombstones and list entries.
 TIME: Final = 2
 PLATE: Final = 3
 
-# Stays and marks.
+# Stays and tombstones.
 GATE: Final = 4
 
 # Stays.
@@ -69,7 +69,7 @@ EXTRA_RAW: Final = 0
 EXTRA_SINCE: Final = 1
 EXTRA_FLAGS: Final = 2
 
-# Marks.
+# Tombstones.
 REQUEST: Final = 5
 CAUSES: Final = 6
 MATCHED: Final = 7
@@ -98,18 +98,18 @@ EFFECT_GATE: Final = 5
 EFFECT_MATCHED: Final = 6
 
 STAY_FIELDS: Final = 7
-MARK_FIELDS: Final = 9
+TOMBSTONE_FIELDS: Final = 9
 UNREAD_FIELDS: Final = 4
 LISTED_FIELDS: Final = 8
 EXTRA_FIELDS: Final = 3
 EFFECT_FIELDS: Final = 8
 
 _REMOVAL_TIME: Final = 0
-"""The value in the field `TIME` that identifies the mark of a removal."""
+"""The value in the field `TIME` that identifies the tombstone of a removal."""
 
 NOTE_PREFIX: Final = b"\x00into\x00"
 """The prefix of a *note*: information that a removal carries among its causes. No request has such
-an id, so a note hides no stay. Every version stores it in the mark."""
+an id, so a note hides no stay. Every version stores it in the tombstone."""
 
 FLAGS_ONLY_EXTRAS: Final[dict[StayExtra | None, StayExtra]] = {
     extra: extra for extra in ((None, None, flags) for flags in range(1, 16))
@@ -123,8 +123,8 @@ def dot_of(record: Record) -> Dot:
     return record[ORIGIN], record[SEQ]
 
 
-def time_of(record: Stay | Mark) -> HybridTime:
-    """When this stay began, or when the exit that left this mark was recorded."""
+def time_of(record: Stay | Tombstone) -> HybridTime:
+    """When this stay began, or when the exit that left this tombstone was recorded."""
     return record[TIME]
 
 
@@ -138,27 +138,29 @@ def stay_group(stay: Stay) -> str:
     return group_in((stay[EXTRA] or ())[EXTRA_FIELDS:])
 
 
-def removal_mark(dot: Dot, plate: str, causes: tuple[bytes, ...], removed_ms: int) -> Mark:
-    """The mark (tombstone) that a removal leaves. Read it with `is_of_removal` and `marked_at`."""
+def removal_tombstone(
+    dot: Dot, plate: str, causes: tuple[bytes, ...], removed_ms: int
+) -> Tombstone:
+    """The tombstone that a removal leaves. Read it with `is_of_removal` and `tombstone_time`."""
     origin, seq = dot
     return (seq, origin, _REMOVAL_TIME, plate, 0, None, causes, MATCHED_NONE, removed_ms)
 
 
-def is_of_removal(mark: Mark) -> bool:
-    """Whether this mark (tombstone) was left by a removal rather than an exit."""
-    return mark[TIME] == _REMOVAL_TIME
+def is_of_removal(tombstone: Tombstone) -> bool:
+    """Whether this tombstone was left by a removal rather than an exit."""
+    return tombstone[TIME] == _REMOVAL_TIME
 
 
-def thinned(mark: Mark) -> Mark:
-    """The exit mark without the request ids of the exit and of the ended stays, which saves 270
+def thinned(tombstone: Tombstone) -> Tombstone:
+    """The tombstone without the request ids of the exit and of the ended stays, which saves 270
     bytes."""
-    seq, origin, time, plate, gate, _, _, matched, since = mark
+    seq, origin, time, plate, gate, _, _, matched, since = tombstone
     return (seq, origin, time, plate, gate, None, (), matched, since)
 
 
-def marked_at(mark: Mark) -> HybridTime:
-    """When the exit or the removal that left this mark was recorded."""
-    return mark[TIME] or from_ms(mark[SINCE] or 0)
+def tombstone_time(tombstone: Tombstone) -> HybridTime:
+    """When the exit or the removal that left this tombstone was recorded."""
+    return tombstone[TIME] or from_ms(tombstone[SINCE] or 0)
 
 
 def effect_dot(effect: RequestEffect) -> Dot:

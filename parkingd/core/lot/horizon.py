@@ -1,9 +1,9 @@
-"""The horizon: the replicated time before which `count likely` ignores all exit marks.
+"""The horizon: the replicated time before which `count likely` ignores all tombstones.
 
-Each node drops old exit marks (tombstones) at its own pace, but all nodes must compute the same
-count. So the count reads only the marks after the horizon, and no node drops such a mark. One node
-advances the horizon (`carpark.reconcile.count_horizon`). Two registers keep what the older marks
-still mean for the count.
+Each node drops old tombstones at its own pace, but all nodes must compute the same count. So the
+count reads only the tombstones after the horizon, and no node drops such a tombstone. One node
+advances the horizon (`carpark.reconcile.count_horizon`). Two registers keep what the older
+tombstones still mean for the count.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ HORIZON: Final = "horizon"
 DEPARTED: Final = "counteddeparted"
 
 HISTORY: Final = 28 * DAY
-"""The usual age of the horizon. It is below the retention of marks, and spans whole weeks."""
+"""The usual age of the horizon. It is below the retention of tombstones, and spans whole weeks."""
 
 
 class Horizon(NamedTuple):
-    """The time before which the count ignores all exit marks, as the register `HORIZON` stores
+    """The time before which the count ignores all tombstones, as the register `HORIZON` stores
     it."""
 
     time: HybridTime
@@ -53,7 +53,7 @@ class Horizon(NamedTuple):
 
 
 def horizon_of(metadata: LotMetadata) -> Horizon | None:
-    """This lot's horizon, the time before which the count ignores all exit marks; None if it has
+    """This lot's horizon, the time before which the count ignores all tombstones; None if it has
     none."""
     match _numbers(metadata, HORIZON):
         case [time, began, claimed_exits, *_]:

@@ -31,8 +31,8 @@ SPACES_MAX: Final = 10_000_000
 GATES_MAX: Final = 1_000
 PERCENT_MAX: Final = 100
 STAY_HOURS_MAX: Final = 30 * 24
-"""The upper limit of `stay-hours`. The count needs the exit marks of that period, and marks are
-kept for 30 days."""
+"""The upper limit of `stay-hours`. The count needs the tombstones of that period, and tombstones
+are kept for 30 days."""
 
 NO_LIMIT: Final = "none"
 """The value that removes the limit of a group."""

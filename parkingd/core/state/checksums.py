@@ -1,7 +1,7 @@
 """The checksums by which nodes compare their states.
 
 The *state checksum* covers the visible stays and the lot metadata. The list of known plates has a
-checksum of its own, because it cannot be compared while an erasure is under way. Exit marks and
+checksum of its own, because it cannot be compared while an erasure is under way. Tombstones and
 remembered requests are in neither: each node discards them at its own time.
 
 Both hash the canonical encoding (`core.events.canonical`). While the roster has a member below

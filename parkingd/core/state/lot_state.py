@@ -60,7 +60,7 @@ from parkingd.core.events.records import (
     Stay,
     StayExtra,
     dot_of,
-    removal_mark,
+    removal_tombstone,
     stay_cause,
 )
 from parkingd.core.lot.groups import GroupSpaces, LimitRow
@@ -144,7 +144,7 @@ class LotState:
     def hand_count_of(self, cars: int, now_ms: int) -> HandCount:
         """The register value for a count by hand at these wall milliseconds.
 
-        Every stay must be clearly before or after the count, but an exit mark keeps only the
+        Every stay must be clearly before or after the count, but a tombstone keeps only the
         millisecond in which its stay began. So the hybrid clock is advanced to the end of the
         count's millisecond.
         """
@@ -245,8 +245,8 @@ class LotState:
             case Removal(plate=plate, covers=covers, request=request, causes=causes):
                 self._cover(plate, covers)
                 if causes and not covered:
-                    mark = removal_mark((origin, seq), plate, causes, physical_ms(time))
-                    self.add_record(mark)  # Its time is rounded, so an erasure may cover it.
+                    tombstone = removal_tombstone((origin, seq), plate, causes, physical_ms(time))
+                    self.add_record(tombstone)  # Its time is rounded, so an erasure may cover it.
                 verb = VERB_REMOVE if covers else VERB_REREAD
                 self._remember(event, request, verb, plate)
             case Correction(old_plate=old_plate, covers=covers, request=request, plate=plate):
@@ -340,9 +340,9 @@ class LotState:
         self._cover(plate, covers)
         stays = self.stays
         if not covered:
-            stays.add_mark((seq, origin, time, plate, gate, request, causes, matched, since))
+            stays.add_tombstone((seq, origin, time, plate, gate, request, causes, matched, since))
         if request is None and matched == MATCHED_NONE:
-            request = dot_cause((origin, seq))  # The effect must outlive the mark.
+            request = dot_cause((origin, seq))  # The effect must outlive the tombstone.
         if request is None:
             return
         if flags & FLAG_REDATED:
@@ -663,7 +663,7 @@ class LotState:
         elif len(record) == UNREAD_FIELDS:
             self.unknown.add(record, save=save)
         else:
-            self.stays.add_mark(record, save=save)
+            self.stays.add_tombstone(record, save=save)
 
 
 def covers_of(event: Event) -> tuple[Dot, ...]:

@@ -45,7 +45,7 @@ class Persist(NamedTuple):
     rewritten: tuple[tuple[ReplicaId, int, bytes], ...] = ()
     """Replacement bytes for events of the log, by dot. A missing event is skipped."""
     records: tuple[tuple[ReplicaId, int, bytes], ...] = ()
-    """Stays and exit marks to store, packed, by dot."""
+    """Stays and tombstones to store, packed, by dot."""
     dropped: tuple[Dot, ...] = ()
     """Records to delete. A missing dot is ignored."""
     requests: tuple[tuple[bytes, bytes], ...] = ()

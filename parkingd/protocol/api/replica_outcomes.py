@@ -90,4 +90,4 @@ class ReplicaList:
     log: Retained
     """The events in the replication log."""
     tombstones: Retained
-    """The exit marks. Each is also kept for 30 days."""
+    """The tombstones. Each is also kept for 30 days."""

@@ -26,11 +26,11 @@ from parkingd.protocol.members import Members
 STEADY_MS: Final = DAY_MS
 """An unconfirmed clock is trusted when it has not jumped for this long. If halved, a machine that
 runs with a wrong date over a weekend expires new data. If doubled, a node that is always alone
-keeps exit marks for a day longer after its clock was set."""
+keeps tombstones for a day longer after its clock was set."""
 
 LASTING_MS: Final = 3_600_000
 """Data may expire by a time on which clocks have agreed for this long. If halved, two machines that
-start with the same wrong date expire exit marks sooner. If doubled, a new node keeps old data for
+start with the same wrong date expire tombstones sooner. If doubled, a new node keeps old data for
 an hour longer."""
 
 RECORD_AHEAD_MS_MAX: Final = 365 * DAY_MS

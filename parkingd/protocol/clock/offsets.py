@@ -17,13 +17,13 @@ from typing import Final, NamedTuple, cast
 
 from parkingd.core.cars.stays import is_imported, stay_since_ms
 from parkingd.core.events.records import (
-    MARK_FIELDS,
     ORIGIN,
     SEQ,
     STAY_FIELDS,
-    Mark,
+    TOMBSTONE_FIELDS,
     Record,
     Stay,
+    Tombstone,
     dot_of,
     time_of,
 )
@@ -208,21 +208,21 @@ class ClockOffsets:
                 if (origin, seq) in self.delayed or self.is_restamped((origin, seq)):
                     self.delayed.add(corrected)  # It is older than its period, as that entry was.
 
-    def made_here(self, records: Iterable[Record]) -> list[Stay | Mark]:
-        """Select the stays and exit marks (tombstones) that this node may have stamped since the
+    def made_here(self, records: Iterable[Record]) -> list[Stay | Tombstone]:
+        """Select the stays and tombstones that this node may have stamped since the
         machine booted."""
         first: dict[ReplicaId, int] = {}
         for period in reversed(self.periods):
             first[period.replica] = period.first
         inherited = self._inherited
         return [
-            cast("Stay | Mark", record)
+            cast("Stay | Tombstone", record)
             for record in records
             if (
                 record[SEQ] >= first.get(record[ORIGIN], SEQ_MAX)
                 or (inherited and dot_of(record) in inherited)
             )
-            and len(record) in (STAY_FIELDS, MARK_FIELDS)
+            and len(record) in (STAY_FIELDS, TOMBSTONE_FIELDS)
         ]
 
     def minted_in(self, dot: Dot) -> Period | None:
@@ -241,8 +241,8 @@ class ClockOffsets:
         later = self.periods[self.periods.index(period) + 1 :]  # The time may have run ahead.
         return min([stamped_ms, *(it.since_ms for it in later)])
 
-    def of(self, record: Stay | Mark) -> Period | None:
-        """The period whose clock offset stamped this stay or exit mark; None if it was not stamped
+    def of(self, record: Stay | Tombstone) -> Period | None:
+        """The period whose clock offset stamped this stay or tombstone; None if it was not stamped
         since this boot.
 
         A corrected stay has the time of the misread stay, which may belong to an earlier period or
@@ -255,7 +255,7 @@ class ClockOffsets:
         ]
         if not places:
             return None
-        if dot in self.delayed or not time_of(record):  # The mark of a removal has no time.
+        if dot in self.delayed or not time_of(record):  # The tombstone of a removal has no time.
             return self.periods[places[-1]]
         began_ms = self.periods[0].since_ms
         for place in range(places[-1], -1, -1):
@@ -275,9 +275,9 @@ class ClockOffsets:
             return since_ms
         return max(0, since_ms + self.step_since_ms(stay, since_ms))
 
-    def step_since_ms(self, record: Stay | Mark, at_ms: int) -> int:
+    def step_since_ms(self, record: Stay | Tombstone, at_ms: int) -> int:
         """How far the cluster time has jumped since it gave the timestamp ``at_ms`` to this stay or
-        exit mark; 0 if the timestamp is correct, or was given by a client."""
+        tombstone; 0 if the timestamp is correct, or was given by a client."""
         period = self.of(record)
         if period is None or period.is_trusted:
             return 0

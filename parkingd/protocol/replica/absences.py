@@ -1,12 +1,12 @@
-"""Since when each member is away, and which exit marks (tombstones) its return may need.
+"""Since when each member is away, and which tombstones its return may need.
 
-An absent member may hold entries that no other node has. When such a car leaves, the mark of its
-exit must be kept, or the car would reappear when the member returns. So a mark is *pinned* in two
-cases:
+An absent member may hold entries that no other node has. When such a car leaves, the tombstone of
+its exit must be kept, or the car would reappear when the member returns. So a tombstone is *pinned*
+in two cases:
   - The exit found no stay.
   - The exit ended a stay whose request may have been retried here when the member went away.
 
-Nearly all marks belong to later, complete visits, and are not pinned.
+Nearly all tombstones belong to later, complete visits, and are not pinned.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from parkingd.core.events.records import CAUSES, PLATE, REQUEST, SINCE, Mark, is_of_removal
+from parkingd.core.events.records import CAUSES, PLATE, REQUEST, SINCE, Tombstone, is_of_removal
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.protocol.replica.saved_values import META_ABSENCES
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
@@ -35,13 +35,15 @@ def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
     return wall_ms is not None and wall_ms > absent_ms + REQUEST_MEMORY_MS
 
 
-def is_pinned(mark: Mark, absent_ms: int) -> bool:
-    """Whether this exit mark (tombstone) must be kept until the return of a member that has been
+def is_pinned(tombstone: Tombstone, absent_ms: int) -> bool:
+    """Whether this tombstone must be kept until the return of a member that has been
     away since this wall time."""
-    if not mark[CAUSES] and mark[SINCE] is None and is_unreadable(mark[PLATE]):
+    if not tombstone[CAUSES] and tombstone[SINCE] is None and is_unreadable(tombstone[PLATE]):
         return False  # Such an exit has a key of its own, under which no member has an entry.
-    if not mark[CAUSES]:  # An exit without a stay, or a thinned mark, which every disk has.
-        return mark[SINCE] is None or mark[REQUEST] is not None
-    if is_of_removal(mark) and not note_of(mark):
+    if not tombstone[
+        CAUSES
+    ]:  # An exit without a stay, or a thinned tombstone, which every disk has.
+        return tombstone[SINCE] is None or tombstone[REQUEST] is not None
+    if is_of_removal(tombstone) and not note_of(tombstone):
         return True  # It is no merge, and its stay may have any age.
-    return not is_long_after(mark[SINCE], absent_ms)
+    return not is_long_after(tombstone[SINCE], absent_ms)

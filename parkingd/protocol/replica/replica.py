@@ -106,8 +106,8 @@ FAST_PATH_EVENTS_MIN: Final = 4
 """The shortest run for which the fast path for plain entries is worth trying."""
 
 GARBAGE_MAX: Final = 256
-"""This many collected events, requests and marks get a commit of their own, so that no car waits
-long for their deletion."""
+"""This many collected events, requests and tombstones get a commit of their own, so that no car
+waits long for their deletion."""
 
 EMPTY_BATCHES_MAX: Final = 14
 """The journal's expiry asks for a batch once a minute. After this many empty ones, a batch saves
@@ -183,7 +183,8 @@ class Replica:
         """(origin, first seq, events) for the next batch, in the order of arrival."""
         self._floors: dict[ReplicaId, int] = {}
         self._trimmed = self._thinned = self._dropped = 0
-        """Garbage since the last batch: events of the log, and the marks in `UnsavedChanges`."""
+        """Garbage since the last batch: events of the log, and the tombstones in
+        `UnsavedChanges`."""
         self._empty_batches = EMPTY_BATCHES_MAX
         self.log_erasure = LogErasure()
         self._minted: list[Events] = []
@@ -301,14 +302,14 @@ class Replica:
         """Create one local event, apply it, and queue it for the disk. ``physical`` is the cluster
         time in wall milliseconds.
 
-        An entry would be hidden by a future-dated exit mark of its plate, so such an exit is first
+        An entry would be hidden by a future-dated tombstone of its plate, so such an exit is first
         recorded again with the current time. An event that crosses a threshold is followed by a
         register write that stores whether the lot is almost full or full: see `registers`.
         """
         self.state.clock.limit(physical)
         before = self.state.fullness()
         if isinstance(body, _ENTRIES):
-            self._restamp_future_marks(body.plate, physical)
+            self._restamp_future_tombstones(body.plate, physical)
         event = self._mint(self._with_author(body) if self._author else body, physical)
         if self.drafts is not None:
             return event  # `Consensus` writes these registers when the event has taken effect.
@@ -321,17 +322,17 @@ class Replica:
         for key, holds in self.state.fullness_writes(before):
             self._mint(Setting(key, int(holds), None), physical)
 
-    def _restamp_future_marks(self, plate: str, physical: int) -> None:
-        """Make every exit mark of this plate earlier than the next local event. An exit that is
+    def _restamp_future_tombstones(self, plate: str, physical: int) -> None:
+        """Make every tombstone of this plate earlier than the next local event. An exit that is
         dated too far in the future is recorded again with the current time."""
-        marks = self.state.stays.marks_of(plate)
-        if not marks:
+        tombstones = self.state.stays.tombstones_of(plate)
+        if not tombstones:
             return
-        self.state.clock.merge(max(mark[TIME] for mark in marks))
-        for mark in marks:
-            if mark[TIME] > self.state.clock.last:
-                event = self._mint(restamped_exit(mark), physical)
-                self.intended_times_ms[event.origin, event.seq] = physical_ms(mark[TIME])
+        self.state.clock.merge(max(tombstone[TIME] for tombstone in tombstones))
+        for tombstone in tombstones:
+            if tombstone[TIME] > self.state.clock.last:
+                event = self._mint(restamped_exit(tombstone), physical)
+                self.intended_times_ms[event.origin, event.seq] = physical_ms(tombstone[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:
         """Create and apply a backdated local event. ``time`` is when it happened."""
@@ -574,7 +575,7 @@ class Replica:
             self._trim(largest, upto)
 
     @contextmanager
-    def collecting_marks(self) -> Iterator[None]:
+    def collecting_tombstones(self) -> Iterator[None]:
         """A context in which changed records count as garbage: they cause no commit, and wait for a
         later batch."""
         unsaved = self.state.stays.unsaved

@@ -1,6 +1,6 @@
 """Decommissioning: the other nodes stop waiting for a member's disk.
 
-Log entries and exit marks are kept until the disk of every member has them, so a member that never
+Log entries and tombstones are kept until the disk of every member has them, so a member that never
 returns would retain them for ever. `members forget NAME` ends that wait and does nothing else. It
 writes one register for each replica id of that name. The events that the member recorded remain. If
 the member returns, its events are accepted as usual, and its disk is waited for again.

@@ -23,8 +23,8 @@ from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.snapshots import Repair, Snapshots
 
 DIFFERING_MS: Final = 10_000
-"""Replicas with the same context may differ for this long without a fault: one has dropped a mark,
-and the removal of the stays that the mark hid is in transit to the other."""
+"""Replicas with the same context may differ for this long without a fault: one has dropped a
+tombstone, and the removal of the stays that the tombstone hid is in transit to the other."""
 
 COMPLETION_MS: Final = 2 * DIFFERING_MS
 """How old a difference must be before a winner of the vote requests the loser's snapshot. By then

@@ -43,20 +43,20 @@ from parkingd.core.events.records import (
     CAUSES,
     EFFECT_PLATE,
     LISTED_FIELDS,
-    MARK_FIELDS,
     MATCHED,
     PLATE,
     STAY_FIELDS,
     TIME,
+    TOMBSTONE_FIELDS,
     UNREAD_FIELDS,
     Listed,
-    Mark,
     Record,
     Stay,
+    Tombstone,
     dot_of,
     is_of_removal,
-    marked_at,
     stay_cause,
+    tombstone_time,
 )
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.state.lot_state import LotState
@@ -65,14 +65,17 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_c
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replication.exit_marks import MARKS_MS, exits_known_since_ms
+from parkingd.protocol.replication.tombstone_collector import (
+    TOMBSTONE_RETENTION_MS,
+    exits_known_since_ms,
+)
 from parkingd.protocol.values import removals
 
 
 def exits_first(records: Iterable[Record]) -> list[Record]:
-    """Sort the exit marks before the other records, so that `record_again` skips a stay which a
-    mark hides."""
-    return sorted(records, key=lambda record: len(record) != MARK_FIELDS)
+    """Sort the tombstones before the other records, so that `record_again` skips a stay which a
+    tombstone hides."""
+    return sorted(records, key=lambda record: len(record) != TOMBSTONE_FIELDS)
 
 
 def record_again(
@@ -100,7 +103,7 @@ def record_again(
     for record in records:
         body, time = _event_of(state, record, latest)
         if body is None or (time < known_since and state.context.contains(*dot_of(record))):
-            continue  # The mark that ended so old a stay may have been collected.
+            continue  # The tombstone that ended so old a stay may have been collected.
         if time <= latest:
             made = replica.mint_at(body, time)
             if shared.clock.is_time_unknown(now):  # A repair of this node's time must not move it.
@@ -163,12 +166,12 @@ def _estimated_time(
     ``corrected`` is the record's time minus the error of the sender's clock. That may still be
     wrong, because another clock may have dated the record.
     """
-    is_recent = max(0, now_ms - MARKS_MS) < physical_ms(corrected) <= now_ms
+    is_recent = max(0, now_ms - TOMBSTONE_RETENTION_MS) < physical_ms(corrected) <= now_ms
     times = [corrected] if is_recent else []
     if 0 < age_ms < now_ms:
         latest = from_ms(now_ms - age_ms)
-        if len(record) == MARK_FIELDS:
-            latest -= 1  # A stay that the sender had beside a mark has followed that exit.
+        if len(record) == TOMBSTONE_FIELDS:
+            latest -= 1  # A stay that the sender had beside a tombstone has followed that exit.
         times.append(latest)
     if (came := _next_visit(state, record, latest_of(now_ms))) is not None:
         times.append(came - 1)
@@ -177,11 +180,11 @@ def _estimated_time(
 
 def _next_visit(state: LotState, record: Record, latest: HybridTime) -> HybridTime | None:
     """When the car entered again, if this record is an exit that has matched a stay."""
-    if len(record) != MARK_FIELDS:
+    if len(record) != TOMBSTONE_FIELDS:
         return None
-    mark = cast("Mark", record)
-    is_matched = not is_of_removal(mark) and mark[MATCHED] != MATCHED_NONE
-    return next_visit(state.stays, mark, latest) if is_matched else None
+    tombstone = cast("Tombstone", record)
+    is_matched = not is_of_removal(tombstone) and tombstone[MATCHED] != MATCHED_NONE
+    return next_visit(state.stays, tombstone, latest) if is_matched else None
 
 
 def _event_of(
@@ -199,14 +202,14 @@ def _event_of(
         return _listing(state, record), record[TIME]
     if len(record) == UNREAD_FIELDS:
         return None, 0
-    return _exit(state, record), marked_at(record)
+    return _exit(state, record), tombstone_time(record)
 
 
 def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correction | None:
     _, _, time, plate, gate, own_cause, extra = stay
     stays = state.stays
     is_dot_used = state.context.contains(*dot_of(stay))
-    if stays.latest_mark_time(plate) >= time:
+    if stays.latest_tombstone_time(plate) >= time:
         return None
     if is_dot_used and any(other[TIME] >= time for other in stays.stays_of(plate)):
         return None  # This stay, or one that has replaced it.
@@ -233,27 +236,27 @@ def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correctio
 
 
 def _has_cause(state: LotState, plate: str, cause: bytes) -> bool:
-    """Whether a stay of this plate has this cause (request id), or an exit mark of this plate names
+    """Whether a stay of this plate has this cause (request id), or a tombstone of this plate names
     it as ended."""
     stays = state.stays
-    is_closed = any(cause in mark[CAUSES] for mark in stays.marks_of(plate))
+    is_closed = any(cause in tombstone[CAUSES] for tombstone in stays.tombstones_of(plate))
     return is_closed or cause in map(stay_cause, stays.stays_of(plate))
 
 
-def _was_restamped(state: LotState, mark: Mark) -> bool:
-    """Whether this node once applied the exit of ``mark``, and now has the same or a later exit
-    under another dot. The time in ``mark`` may then come from a wrong clock."""
-    _, _, _, plate, _, request, causes, _, _ = mark
-    if not state.context.contains(*dot_of(mark)):
+def _was_restamped(state: LotState, tombstone: Tombstone) -> bool:
+    """Whether this node once applied the exit of ``tombstone``, and now has the same or a later
+    exit under another dot. The time in ``tombstone`` may then come from a wrong clock."""
+    _, _, _, plate, _, request, causes, _, _ = tombstone
+    if not state.context.contains(*dot_of(tombstone)):
         return False
-    effect = state.stays.request_effect(request or dot_cause(dot_of(mark)))
+    effect = state.stays.request_effect(request or dot_cause(dot_of(tombstone)))
     if effect is not None:
         return effect[EFFECT_PLATE] == plate
     return not request and bool(causes) and all(_has_cause(state, plate, it) for it in causes)
 
 
-def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
-    _, _, time, plate, gate, request, causes, matched, since = mark
+def _exit(state: LotState, tombstone: Tombstone) -> Exit | Removal | None:
+    _, _, time, plate, gate, request, causes, matched, since = tombstone
     stays = state.stays
     # A cause that is a dot may belong to another car here.
     causes = tuple(
@@ -262,10 +265,10 @@ def _exit(state: LotState, mark: Mark) -> Exit | Removal | None:
         if all(it[CAUSE] is not None or it[PLATE] == plate for it in stays.stays_of_cause(cause))
     )
     covers = tuple(dot_of(stay) for stay in stays.stays_of(plate) if stay_cause(stay) in causes)
-    if is_of_removal(mark):
+    if is_of_removal(tombstone):
         return removals.closing(plate, causes, covers) if covers else None
-    is_outdated = stays.latest_mark_time(plate) >= min(time, state.clock.last)
-    if not covers and (is_outdated or _was_restamped(state, mark)):
+    is_outdated = stays.latest_tombstone_time(plate) >= min(time, state.clock.last)
+    if not covers and (is_outdated or _was_restamped(state, tombstone)):
         return None
     return Exit(plate, gate, request, covers, causes, matched, since)
 

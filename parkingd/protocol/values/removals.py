@@ -26,9 +26,9 @@ from parkingd.core.events.records import (
     PLATE,
     SEQ,
     SINCE,
-    Mark,
     RequestEffect,
     Stay,
+    Tombstone,
     dot_of,
     effect_dot,
 )
@@ -91,10 +91,19 @@ def entry_withdrawal(
 
 
 def exit_withdrawal(
-    mark: Mark, request: bytes, dots: tuple[Dot, ...], causes: tuple[bytes, ...]
+    tombstone: Tombstone, request: bytes, dots: tuple[Dot, ...], causes: tuple[bytes, ...]
 ) -> Removal:
     """A gate takes back an exit that it had reported."""
-    return Removal(mark[PLATE], request, dots, causes, "", WITHDRAWN_EXIT, mark[GATE], mark[SINCE])
+    return Removal(
+        tombstone[PLATE],
+        request,
+        dots,
+        causes,
+        "",
+        WITHDRAWN_EXIT,
+        tombstone[GATE],
+        tombstone[SINCE],
+    )
 
 
 def advance_withdrawal(plate: str, request: bytes, leg: bytes) -> Removal:
@@ -159,33 +168,33 @@ def successor_note(successor: bytes) -> bytes:
 # --- readers -------------------------------------------------------
 
 
-def note_of(mark: Mark) -> bytes | None:
+def note_of(tombstone: Tombstone) -> bytes | None:
     """The last of this removal's ``causes`` if that is a note (encoded information) and not a
     request id; else None. A removal that merges stays has its `successor_note` there."""
-    last = mark[CAUSES][-1]
+    last = tombstone[CAUSES][-1]
     return last if last.startswith(NOTE_PREFIX) else None
 
 
-def replacing_entry(mark: Mark) -> Dot:
-    """The dot of the event just before the `merge` removal that left this mark. If a new entry has
-    replaced the merged stays, the result is the dot of that entry."""
-    return mark[ORIGIN], mark[SEQ] - 1
+def replacing_entry(tombstone: Tombstone) -> Dot:
+    """The dot of the event just before the `merge` removal that left this tombstone. If a new entry
+    has replaced the merged stays, the result is the dot of that entry."""
+    return tombstone[ORIGIN], tombstone[SEQ] - 1
 
 
-def is_exit_recorded_again(mark: Mark, reading: RequestEffect) -> bool:
-    """Whether the exit of ``mark`` was recorded again because of this second camera reading. If so,
-    the exit is the event just after the reading's `remembered_id`."""
-    return effect_dot(reading) == (mark[ORIGIN], mark[SEQ] - 1)
+def is_exit_recorded_again(tombstone: Tombstone, reading: RequestEffect) -> bool:
+    """Whether the exit of ``tombstone`` was recorded again because of this second camera reading.
+    If so, the exit is the event just after the reading's `remembered_id`."""
+    return effect_dot(reading) == (tombstone[ORIGIN], tombstone[SEQ] - 1)
 
 
 def correcting_reading(stays: Stays, plate: str, correction: Dot) -> bytes | None:
     """The request of the second reading that has caused this correction, if any. Its
     `second_entry_reading` is the event before the correction: see `WaitingCars.read_again`."""
     origin, seq = correction
-    for mark in stays.marks_of(plate):
-        if dot_of(mark) != (origin, seq - 1):
+    for tombstone in stays.tombstones_of(plate):
+        if dot_of(tombstone) != (origin, seq - 1):
             continue
-        for request in mark[CAUSES]:
+        for request in tombstone[CAUSES]:
             effect = stays.requests.get(request)
             if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
                 return request

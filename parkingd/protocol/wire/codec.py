@@ -261,7 +261,7 @@ def unpack_record_untrusted(packed: bytes) -> Record:
 
 
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
-    """The records that `pack_rows` packed: stays, then exit marks (tombstones), then events of
+    """The records that `pack_rows` packed: stays, then tombstones, then events of
     unknown kinds, then known plates."""
     return [record for array in _arrays_untrusted(rows) for record in records_of_rows(array)]
 
@@ -272,7 +272,7 @@ def pack_records(records: Sequence[Record]) -> bytes:
 
 
 def unpack_records_untrusted(packed: bytes) -> list[Record]:
-    """The records that `pack_records` packed: stays, then exit marks (tombstones), then events of
+    """The records that `pack_records` packed: stays, then tombstones, then events of
     unknown kinds, then known plates."""
     return records_of(_unpack(packed))
 

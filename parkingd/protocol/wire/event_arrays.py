@@ -1,7 +1,7 @@
 """The table of event layouts. An event is the array [kind, time, *fields of the body].
 
 The event's id (dot) is not in the array: it follows from the event's position in its batch (`Run`).
-An event *covers* the stays and exit marks that it replaces or ends. Their dots are written flat, as
+An event *covers* the stays and tombstones that it replaces or ends. Their dots are written flat, as
 [origin, seq, ...]. The origin 0 stands for the event's own origin, which is the most common one.
 Trailing defaults are omitted, so a plain entry takes 39 bytes.
 

@@ -364,7 +364,7 @@ class SnapshotHeader:
 
 @dataclass(frozen=True, slots=True)
 class SnapshotChunk:
-    """Lot metadata, records (stays and exit marks) or remembered requests, packed by `codec`."""
+    """Lot metadata, records (stays and tombstones) or remembered requests, packed by `codec`."""
 
     nonce: int
     index: int

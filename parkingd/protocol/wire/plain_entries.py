@@ -1,6 +1,6 @@
 """Bulk encoding and validation of entries, as an import creates them.
 
-An entry is *plain* if it replaces no stay or exit mark, does not repeat an earlier entry, and has
+An entry is *plain* if it replaces no stay or tombstone, does not repeat an earlier entry, and has
 no field of a later version. A node applies a batch of plain entries as a whole, without building
 their events.
 """

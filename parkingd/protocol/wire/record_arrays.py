@@ -1,10 +1,9 @@
 """Records and remembered requests as rows and as columns.
 
-A *record* is a stay, an exit mark (tombstone), an event of an unknown kind, or an entry of the list
-of known plates. A single record is a row, [tag, *fields]. Many records are stored by column: seqs
-and times are delta-encoded, and origins are indexes into a table. Deflated columns are little
-larger than the random request ids in them, which cannot be compressed. Both forms pass the same
-checks.
+A *record* is a stay, a tombstone, an event of an unknown kind, or an entry of the list of known
+plates. A single record is a row, [tag, *fields]. Many records are stored by column: seqs and times
+are delta-encoded, and origins are indexes into a table. Deflated columns are little larger than the
+random request ids in them, which cannot be compressed. Both forms pass the same checks.
 
 Unpacked records share their origins: there is one int object for each replica, and not for each
 car.
@@ -34,7 +33,6 @@ from parkingd.core.events.records import (
     EXTRA_FIELDS,
     GATE,
     LISTED_FIELDS,
-    MARK_FIELDS,
     MATCHED,
     ORIGIN,
     PLATE,
@@ -43,12 +41,13 @@ from parkingd.core.events.records import (
     SINCE,
     STAY_FIELDS,
     TIME,
+    TOMBSTONE_FIELDS,
     UNREAD_FIELDS,
     Listed,
-    Mark,
     Record,
     RequestEffect,
     Stay,
+    Tombstone,
     UnknownRecord,
 )
 from parkingd.core.events.terms import NO_TERMS
@@ -69,12 +68,12 @@ Column: TypeAlias = tuple[object, ...]
 Columns: TypeAlias = tuple[Column, ...]
 
 TAG_STAY: Final = 0
-TAG_MARK: Final = 1
+TAG_TOMBSTONE: Final = 1
 TAG_UNREAD: Final = 2
 TAG_LISTED: Final = 3
 _FIELDS: Final = {
     TAG_STAY: STAY_FIELDS,
-    TAG_MARK: MARK_FIELDS,
+    TAG_TOMBSTONE: TOMBSTONE_FIELDS,
     TAG_UNREAD: UNREAD_FIELDS,
     TAG_LISTED: LISTED_FIELDS,
 }
@@ -107,7 +106,7 @@ def record_of(row: object) -> Record:
 
 
 def records_of_rows(rows: object) -> list[Record]:
-    """The records of an array of rows: stays, then exit marks (tombstones), then events of unknown
+    """The records of an array of rows: stays, then tombstones, then events of unknown
     kinds, then entries of the list of known plates. Raises WireError."""
     by_tag: dict[int, list[Column]] = {tag: [] for tag in _FIELDS}
     for row in checks.array(rows, CHUNK_RECORDS_MAX, "rows"):
@@ -117,8 +116,8 @@ def records_of_rows(rows: object) -> list[Record]:
     records: list[Record] = []
     if stays := by_tag[TAG_STAY]:
         records.extend(_stays(_columns(stays, 1 + STAY_FIELDS, "record")[1:]))
-    if marks := by_tag[TAG_MARK]:
-        records.extend(_marks(_columns(marks, 1 + MARK_FIELDS, "record")[1:]))
+    if tombstones := by_tag[TAG_TOMBSTONE]:
+        records.extend(_tombstones(_columns(tombstones, 1 + TOMBSTONE_FIELDS, "record")[1:]))
     records.extend(_unread(row[1:]) for row in by_tag[TAG_UNREAD])
     records.extend(_listed(row[1:]) for row in by_tag[TAG_LISTED])
     return records
@@ -128,15 +127,15 @@ def record_columns(records: Sequence[Record]) -> tuple[Column, ...]:
     """The records in up to four groups. Version 0.1.0 writes and reads only the first two.
 
     1. The stays, by column.
-    2. The exit marks (tombstones), by column.
+    2. The tombstones, by column.
     3. The events of unknown kinds, by row.
     4. The entries of the list of known plates, by row.
     """
     stays = [record for record in records if len(record) == STAY_FIELDS]
     if len(stays) == len(records):
         return (_packed(stays, SEQ, ORIGIN, TIME), ())
-    marks = [record for record in records if len(record) == MARK_FIELDS]
-    columns = (_packed(stays, SEQ, ORIGIN, TIME), _packed(marks, SEQ, ORIGIN, TIME))
+    tombstones = [record for record in records if len(record) == TOMBSTONE_FIELDS]
+    columns = (_packed(stays, SEQ, ORIGIN, TIME), _packed(tombstones, SEQ, ORIGIN, TIME))
     unread = tuple([record for record in records if len(record) == UNREAD_FIELDS])
     listed = tuple([_flat(record) for record in records if len(record) == LISTED_FIELDS])
     if listed:
@@ -145,14 +144,14 @@ def record_columns(records: Sequence[Record]) -> tuple[Column, ...]:
 
 
 def records_of(groups: object) -> list[Record]:
-    """The records that `record_columns` packed: stays, then exit marks (tombstones), then events of
+    """The records that `record_columns` packed: stays, then tombstones, then events of
     unknown kinds, then known plates. Each group keeps its order. Raises WireError."""
-    stays, marks, *more = checks.fields(groups, 2, "records")
+    stays, tombstones, *more = checks.fields(groups, 2, "records")
     records: list[Record] = []
     if stays != ():
         records.extend(_stays(_unpacked(stays, STAY_FIELDS, SEQ, ORIGIN, TIME)))
-    if marks != ():
-        records.extend(_marks(_unpacked(marks, MARK_FIELDS, SEQ, ORIGIN, TIME)))
+    if tombstones != ():
+        records.extend(_tombstones(_unpacked(tombstones, TOMBSTONE_FIELDS, SEQ, ORIGIN, TIME)))
     if more:
         records.extend(map(_unread, checks.array(more[0], CHUNK_RECORDS_MAX, "unread events")))
     if len(more) > 1:
@@ -235,14 +234,14 @@ def _stays(columns: Columns) -> list[Stay]:
     return cast("list[Stay]", stays)
 
 
-def _marks(columns: Columns) -> list[Mark]:
-    for mark in zip(*columns, strict=True):
-        _check_common_fields(mark)
-        checks.optional_request_id(mark[REQUEST], "request")
-        checks.request_ids(mark[CAUSES], CAUSES_MAX, "causes")
-        checks.integer(mark[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
-        checks.optional_integer(mark[SINCE], 0, checks.WALL_MS_MAX, "since")
-    return cast("list[Mark]", _rows_sharing_origins(columns, ORIGIN))
+def _tombstones(columns: Columns) -> list[Tombstone]:
+    for tombstone in zip(*columns, strict=True):
+        _check_common_fields(tombstone)
+        checks.optional_request_id(tombstone[REQUEST], "request")
+        checks.request_ids(tombstone[CAUSES], CAUSES_MAX, "causes")
+        checks.integer(tombstone[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
+        checks.optional_integer(tombstone[SINCE], 0, checks.WALL_MS_MAX, "since")
+    return cast("list[Tombstone]", _rows_sharing_origins(columns, ORIGIN))
 
 
 def _unread(row: object) -> UnknownRecord:
@@ -273,7 +272,7 @@ def _listed(row: object) -> Listed:
 
 
 def _check_common_fields(row: tuple[object, ...]) -> None:
-    """Check the fields that stays and exit marks (tombstones) have in common."""
+    """Check the fields that stays and tombstones have in common."""
     checks.integer(row[SEQ], 1, SEQ_MAX, "seq")
     checks.replica_id(row[ORIGIN])
     checks.integer(row[TIME], 0, checks.TIME_MAX, "time")

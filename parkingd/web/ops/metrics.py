@@ -335,7 +335,7 @@ def _replication(scrape: MetricsInput) -> Iterator[Metric]:
         ("result",),
         [((result,), counters.get(key, 0)) for key, result in _SYNC_RESULTS.items()],
     )
-    yield _gauge("exit_marks", "Tombstones that await garbage collection.", scrape.exit_marks)
+    yield _gauge("exit_marks", "Tombstones that await garbage collection.", scrape.tombstones)
     yield _gauge("unsaved_events", "Local events that are not durable yet.", scrape.log_unsaved)
 
 

@@ -49,7 +49,7 @@ class MetricsInput:
     cameras: tuple[CameraRow, ...]
     clock_offsets_s: tuple[tuple[str, float], ...]
     """How far each alive member's wall clock is ahead of this node's."""
-    exit_marks: int
+    tombstones: int
     log_unsaved: int
     """The number of this node's events that are not yet durable."""
     daemon: DaemonView

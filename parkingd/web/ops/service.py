@@ -132,7 +132,7 @@ class OpsService:
             candidates=candidates.items,
             cameras=cameras.items,
             clock_offsets_s=clock_offsets_s(daemon),
-            exit_marks=node.state.stays.mark_count,
+            tombstones=node.state.stays.tombstone_count,
             log_unsaved=node.own_seq - node.durable_seq,
             daemon=daemon,
             tally=self.tally,

@@ -47,10 +47,10 @@ from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.name_conflicts import NameConflicts
 from parkingd.protocol.identity.own_id import OwnId
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.replication import exit_marks, replication
-from parkingd.protocol.replication.exit_marks import ExitMarks
+from parkingd.protocol.replication import replication, tombstone_collector
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage.history import shared_lines
 from tests.sim.engine.disk import FakeDisk
@@ -80,35 +80,36 @@ def replaced(owner: Any, name: str, value: Any) -> Iterator[None]:
 
 
 @plant
-def marks_only_on_blind_exits() -> Iterator[None]:
-    """An exit that matched a stay leaves no mark, although an unseen stay may exist."""
-    original = Stays.add_mark
+def tombstones_only_on_blind_exits() -> Iterator[None]:
+    """An exit that matched a stay leaves no tombstone, although an unseen stay may exist."""
+    original = Stays.add_tombstone
 
-    def add_mark(self: Stays, mark: Any, **rest: Any) -> None:
-        if not mark[MATCHED]:
-            original(self, mark, **rest)
+    def add_tombstone(self: Stays, tombstone: Any, **rest: Any) -> None:
+        if not tombstone[MATCHED]:
+            original(self, tombstone, **rest)
 
-    with replaced(Stays, "add_mark", add_mark):
+    with replaced(Stays, "add_tombstone", add_tombstone):
         yield
 
 
 @plant
-def marks_collected_too_early() -> Iterator[None]:
-    """An exit mark is collected as soon as every known disk has it."""
-    with replaced(exit_marks, "MARKS_MS", 5_000):
+def tombstones_collected_too_early() -> Iterator[None]:
+    """A tombstone is collected as soon as every known disk has it."""
+    with replaced(tombstone_collector, "TOMBSTONE_RETENTION_MS", 5_000):
         yield
 
 
 @plant
-def marks_collected_by_age_alone() -> Iterator[None]:
-    """A mark is collected by age alone, so the node shows a stay that other nodes still hide."""
+def tombstones_collected_by_age_alone() -> Iterator[None]:
+    """A tombstone is collected by age alone, so the node shows a stay that other nodes still
+    hide."""
 
-    def always(self: ExitMarks, *rest: Any) -> bool:
+    def always(self: TombstoneCollector, *rest: Any) -> bool:
         return True
 
     with (
-        replaced(exit_marks, "MARKS_MS", 5_000),
-        replaced(ExitMarks, "_hides_nothing", always),
+        replaced(tombstone_collector, "TOMBSTONE_RETENTION_MS", 5_000),
+        replaced(TombstoneCollector, "_hides_nothing", always),
     ):
         yield
 
@@ -228,7 +229,7 @@ def misread_stay_outlives_the_exit() -> Iterator[None]:
     def latest(self: Stays, stay: Any) -> bool:
         cause = stay_cause(stay)
         return cause not in self._closed and not any(
-            peer[TIME::-1] > stay[TIME::-1] and peer[TIME] > self.latest_mark_time(peer[PLATE])
+            peer[TIME::-1] > stay[TIME::-1] and peer[TIME] > self.latest_tombstone_time(peer[PLATE])
             for peer in self.stays_of_cause(cause)
         )
 
@@ -437,16 +438,16 @@ def fence_without_the_incarnation() -> Iterator[None]:
 
 
 @plant
-def exit_marks_lost_in_a_merge() -> Iterator[None]:
-    """A node that adopts the other lot id in a merge keeps its stays but drops its exit marks."""
+def tombstones_lost_in_a_merge() -> Iterator[None]:
+    """A node that adopts the other lot id in a merge keeps its stays but drops its tombstones."""
     belong_to = Replica.belong_to
 
     def starting_over(self: Replica, lot: bytes) -> None:
         if self.lot not in (None, lot):
             stays = self.state.stays
             for plate in stays.plates():
-                for mark in stays.marks_of(plate):
-                    stays.drop(plate, (mark[ORIGIN], mark[SEQ]))
+                for tombstone in stays.tombstones_of(plate):
+                    stays.drop(plate, (tombstone[ORIGIN], tombstone[SEQ]))
         belong_to(self, lot)
 
     with replaced(Replica, "belong_to", starting_over):
@@ -606,13 +607,13 @@ def hours_of_permits_ignored() -> Iterator[None]:
 
 
 @plant
-def future_exit_mark_not_restamped() -> Iterator[None]:
+def future_tombstone_not_restamped() -> Iterator[None]:
     """A car whose exit is stamped in the future cannot enter again until then."""
 
     def nothing(self: Replica, plate: str, physical: int) -> None:
-        """Leave the mark in place, so that it hides the new entry."""
+        """Leave the tombstone in place, so that it hides the new entry."""
 
-    with replaced(Replica, "_restamp_future_marks", nothing):
+    with replaced(Replica, "_restamp_future_tombstones", nothing):
         yield
 
 

@@ -96,7 +96,7 @@ def assert_shows(state: LotState, events: list[Event]) -> None:
     visible = list(stays.all_visible())
     assert stays.visible_count == len(visible)
     assert stays.stay_count == sum(len(stays.stays_of(plate)) for plate in stays.plates())
-    assert stays.mark_count == sum(len(stays.marks_of(plate)) for plate in stays.plates())
+    assert stays.tombstone_count == sum(len(stays.tombstones_of(plate)) for plate in stays.plates())
     scanned = StaySums()
     scanned.add(visible)
     assert stays.sums == scanned
@@ -127,12 +127,14 @@ skews = st.lists(st.integers(-3, 3), min_size=4, max_size=4)
 
 def may_correct(members: list[Site], site: Site, old: str, new: str) -> bool:
     """Whether the reference defines the result of this correction. The reference remembers every
-    exit, but a mark that was collected cannot hide a stay that gets its plate afterwards."""
+    exit, but a tombstone that was collected cannot hide a stay that gets its plate afterwards."""
     visible = site.state.stays.visible(old)
     if len(visible) != 1:
         return False
-    collected = (mark for member in members for mark in member.collected)
-    return not any(mark[PLATE] == new and mark[TIME] >= visible[0][TIME] for mark in collected)
+    collected = (tombstone for member in members for tombstone in member.collected)
+    return not any(
+        tombstone[PLATE] == new and tombstone[TIME] >= visible[0][TIME] for tombstone in collected
+    )
 
 
 def play(

@@ -247,7 +247,7 @@ stays = st.tuples(
         later_fields,
     ),
 )
-marks = st.tuples(
+tombstones = st.tuples(
     seqs,
     replicas,
     times,
@@ -269,7 +269,7 @@ listed = st.tuples(
     st.text(max_size=GROUP_LENGTH_MAX),
     st.tuples(texts, terms),
 )
-records: st.SearchStrategy[Record] = stays | marks | unread | listed
+records: st.SearchStrategy[Record] = stays | tombstones | unread | listed
 effects: st.SearchStrategy[RequestEffect] = st.tuples(
     times, st.integers(0, 15), plates, replicas, seqs, gates, st.integers(0, 2), optional_walls
 )

@@ -13,9 +13,9 @@ from hypothesis import strategies as st
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import (
     LISTED_FIELDS,
-    MARK_FIELDS,
     ORIGIN,
     STAY_FIELDS,
+    TOMBSTONE_FIELDS,
     UNREAD_FIELDS,
     Record,
     RequestEffect,
@@ -31,7 +31,6 @@ from tests.sim.properties.strategies import (
     effects,
     events,
     ids16,
-    marks,
     mutated,
     pack_record,
     records,
@@ -39,6 +38,7 @@ from tests.sim.properties.strategies import (
     seqs,
     stays,
     times,
+    tombstones,
     unknown_events,
 )
 
@@ -189,7 +189,7 @@ def test_a_record_round_trips(record: Record) -> None:
 
 @given(st.lists(records, max_size=6))
 def test_records_round_trip_with_the_stays_first(held: list[Record]) -> None:
-    order = (STAY_FIELDS, MARK_FIELDS, UNREAD_FIELDS, LISTED_FIELDS)
+    order = (STAY_FIELDS, TOMBSTONE_FIELDS, UNREAD_FIELDS, LISTED_FIELDS)
     stays_first = sorted(held, key=lambda record: order.index(len(record)))
     assert codec.unpack_records_untrusted(codec.pack_records(held)) == stays_first
     rows = [pack_record(record) for record in held]
@@ -288,17 +288,19 @@ def test_damaged_bytes_are_refused_or_decode_to_a_valid_value(
 
 WRONG = (None, True, 1.5, -1, 2**64 - 1, "ab\n", b"x", (1, 2), {"a": 1})
 STILL_RIGHT = {
-    *((count, 1, 2**64 - 1) for count in (STAY_FIELDS, MARK_FIELDS)),
+    *((count, 1, 2**64 - 1) for count in (STAY_FIELDS, TOMBSTONE_FIELDS)),
     *((STAY_FIELDS, place, None) for place in (5, 6)),
-    *((MARK_FIELDS, place, None) for place in (5, 8)),
+    *((TOMBSTONE_FIELDS, place, None) for place in (5, 8)),
 }
 
 
 @pytest.mark.parametrize("wrong", WRONG, ids=repr)
 @settings(max_examples=20)
-@given(stays, marks)
-def test_a_record_with_a_wrong_field_is_refused(wrong: object, stay: Record, mark: Record) -> None:
-    for tag, record in enumerate((stay, mark)):
+@given(stays, tombstones)
+def test_a_record_with_a_wrong_field_is_refused(
+    wrong: object, stay: Record, tombstone: Record
+) -> None:
+    for tag, record in enumerate((stay, tombstone)):
         for place in range(len(record)):
             row = msgpack.packb((tag, *record[:place], wrong, *record[place + 1 :]))
             if isinstance(wrong, int | None) and (len(record), place, wrong) in STILL_RIGHT:

@@ -25,7 +25,6 @@ from tests.sim.properties.wire_samples import (
     EFFECT,
     LATER,
     LATER_BODIES,
-    MARK,
     MESSAGES,
     OTHER,
     PLAIN_STAY,
@@ -33,6 +32,7 @@ from tests.sim.properties.wire_samples import (
     STAY,
     TERMS,
     TIME,
+    TOMBSTONE,
     WALL_MS,
     frame_of,
 )
@@ -64,12 +64,12 @@ def current_lines() -> dict[str, bytes]:
         lines[label] = codec.pack_event(ev.Event(REPLICA, 8, TIME, body))
     lines["small"] = codec.pack_metadata([ev.Event(REPLICA, 8, TIME, BODIES[0])])[0]
     lines["record/stay"] = pack_record(STAY)
-    lines["record/mark"] = pack_record(MARK)
+    lines["record/mark"] = pack_record(TOMBSTONE)
     lines["record/unread"] = pack_record(UNREAD)
     lines["record/listed"] = pack_record(LISTED)
     lines["record/listed/terms"] = pack_record(PERMIT)
-    lines["records"] = codec.pack_records([STAY, PLAIN_STAY, MARK])
-    lines["records/unread"] = codec.pack_records([STAY, PLAIN_STAY, MARK, UNREAD])
+    lines["records"] = codec.pack_records([STAY, PLAIN_STAY, TOMBSTONE])
+    lines["records/unread"] = codec.pack_records([STAY, PLAIN_STAY, TOMBSTONE, UNREAD])
     lines["request"] = codec.pack_request(EFFECT)
     lines["requests"] = codec.pack_requests([(CAUSE, EFFECT)])
     lines["context"] = codec.pack_context(
@@ -113,11 +113,11 @@ def test_a_golden_event_with_later_fields_decodes_unchanged(label: str) -> None:
 def test_golden_records_decode_unchanged() -> None:
     golden = golden_lines()
     assert codec.unpack_record_untrusted(golden["record/stay"]) == STAY
-    assert codec.unpack_record_untrusted(golden["record/mark"]) == MARK
+    assert codec.unpack_record_untrusted(golden["record/mark"]) == TOMBSTONE
     assert codec.unpack_record_untrusted(golden["record/unread"]) == UNREAD
     assert codec.unpack_record_untrusted(golden["record/listed"]) == LISTED
     assert codec.unpack_record_untrusted(golden["record/listed/terms"]) == PERMIT
-    records = [STAY, PLAIN_STAY, MARK]
+    records = [STAY, PLAIN_STAY, TOMBSTONE]
     assert codec.unpack_records_untrusted(golden["records"]) == records
     assert codec.unpack_records_untrusted(golden["records/unread"]) == [*records, UNREAD]
     assert codec.unpack_effects_untrusted([golden["request"]]) == [EFFECT]

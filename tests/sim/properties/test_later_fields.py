@@ -24,12 +24,12 @@ from tests.sim.properties.wire_samples import (
     EFFECT,
     LATER,
     LATER_BODIES,
-    MARK,
     MESSAGES,
     PLAIN_STAY,
     REPLICA,
     STAY,
     TIME,
+    TOMBSTONE,
     frame_of,
 )
 
@@ -118,7 +118,9 @@ def test_lot_metadata_with_an_extra_field_is_read() -> None:
     assert codec.unpack_metadata_untrusted([longer(packed)]) == [event]
 
 
-@pytest.mark.parametrize("record", [STAY, PLAIN_STAY, MARK], ids=["stay", "plain stay", "mark"])
+@pytest.mark.parametrize(
+    "record", [STAY, PLAIN_STAY, TOMBSTONE], ids=["stay", "plain stay", "tombstone"]
+)
 def test_a_record_with_an_extra_field_is_read(record: Any) -> None:
     assert codec.unpack_record_untrusted(longer(pack_record(record))) == record
 
@@ -129,9 +131,9 @@ def test_a_later_field_of_a_car_is_kept() -> None:
     assert pack_record(codec.unpack_record_untrusted(row)) == row
 
 
-@pytest.mark.parametrize("group", [0, 1], ids=["stays", "marks"])
+@pytest.mark.parametrize("group", [0, 1], ids=["stays", "tombstones"])
 def test_records_with_an_extra_column_are_read(group: int) -> None:
-    records = [STAY, PLAIN_STAY, MARK]
+    records = [STAY, PLAIN_STAY, TOMBSTONE]
     assert codec.unpack_records_untrusted(longer(codec.pack_records(records), group)) == records
 
 

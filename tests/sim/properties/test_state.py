@@ -10,7 +10,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.cars.mark_collection import hidden_by
+from parkingd.core.cars.old_tombstones import hidden_by
 from parkingd.core.events.kinds import Event
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
@@ -86,8 +86,10 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
             site.collect()
     for site in world.sites:
         stays = site.state.stays
-        marks = [mark for plate in stays.plates() for mark in stays.marks_of(plate)]
-        assert all(hidden_by(stays, mark) for mark in marks), (
+        tombstones = [
+            tombstone for plate in stays.plates() for tombstone in stays.tombstones_of(plate)
+        ]
+        assert all(hidden_by(stays, tombstone) for tombstone in tombstones), (
             "all sites have all events, so nothing is pending"
         )
         assert site.state.stays.stay_count <= sum(

@@ -266,7 +266,7 @@ LATER_BODIES: dict[str, ev.Body] = {
 """Events with fields that were added later, which those of `BODIES` lack."""
 STAY = (4, REPLICA, TIME, "MÜKR1", 3, CAUSE, ("mü-kr 1", WALL_MS, ev.FLAG_ADMITTED))
 PLAIN_STAY = (5, OTHER, TIME + 9, "AB12", 1, None, None)
-MARK = (6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
+TOMBSTONE = (6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
 EFFECT = (TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
 
 

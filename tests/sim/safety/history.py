@@ -1,6 +1,6 @@
 """The reference model: every event ever minted, and the stays that a set of events must show.
 
-The reference function is a direct transcription of docs/internals/cars.md#stays-and-exit-marks. It
+The reference function is a direct transcription of docs/internals/cars.md#stays-and-tombstones. It
 works on indexes of all events, with no early set, no garbage collection and no incremental
 counters. At every step, a replica's view must equal its result for that replica's context.
 
@@ -245,8 +245,8 @@ class History:
     def is_closed(self, context: CausalContext, cause: bytes) -> bool:
         """Whether an exit of this context closes the cause.
 
-        A later exit that covers the mark inherits its newest `CAUSES_MAX` causes. A cause that is
-        dropped from a full list is open again.
+        A later exit that covers the tombstone inherits its newest `CAUSES_MAX` causes. A cause that
+        is dropped from a full list is open again.
         """
         return any(
             self.holds(context, *dot) and self._still_closes(context, dot, cause)

@@ -31,7 +31,8 @@ LATE_STAY_DAYS: Final = (1, 70, None)
 """The stays of the cars that only cid has recorded; None: the car never leaves."""
 LATE_CARS: Final = len(LATE_STAY_DAYS)
 FILLING_CARS: Final = 100_000
-"""After so many cars during an absence, the marks have reached their limit and nothing grows."""
+"""After so many cars during an absence, the tombstones have reached their limit and nothing
+grows."""
 FREE_BYTES: Final = 15_000_000
 """Expiry takes real time, so a month that is played fast can leave free pages in the file."""
 ASKING_DAYS: Final = 10
@@ -154,7 +155,7 @@ class Year:
         sizes = *stored[:2], month.resident_bytes, month.restarted_bytes
         print(
             f"{day + 1:5}{len(site.daemons):9}{len(self._cars.inside):8}{stored.car_lines:9}"
-            f"{stored.marks:9}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
+            f"{stored.tombstones:9}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
             f"{sizes[3] / 1e6:8.1f}{start_s:9.2f}{time.monotonic() - self._began_s:9.0f}"
             f"  {peaks}",
             flush=True,

@@ -17,11 +17,11 @@ DAY_MS: Final = 86_400_000
 QUARTER_S: Final = 900
 
 RETENTION_DAYS: Final = 30
-"""Of journal lines and of exit marks."""
+"""Of journal lines and of tombstones."""
 COUNTS_DAYS: Final = RETENTION_DAYS + 400
 
-ABSENT_MARKS: Final = 50_000
-"""While a member is away, expired marks are kept up to this number."""
+ABSENT_TOMBSTONES: Final = 50_000
+"""While a member is away, expired tombstones are kept up to this number."""
 PEAK_BYTES_MAX: Final = 200_000_000
 """What docs/operate/machines.md tells an operator to reserve."""
 
@@ -110,16 +110,17 @@ def check_expiry(stored: Stored, expected: Expected) -> Iterator[str]:
         yield f"{stored.car_lines} journal lines of cars, not {lines}"
     if stored.oldest_line_ms < expected.midnight_ms(first) - DAY_MS // 12:
         yield f"a journal line of {stored.oldest_line_ms} has not expired"
-    # While a member is away, its marks are kept. A node that restarts meanwhile keeps all marks.
+    # While a member is away, its tombstones are kept. A node that restarts meanwhile keeps all
+    # tombstones.
     left = expected.late_days[0] + 1
     since = (min(first, left), left - RETENTION_DAYS - 1) if expected.is_away else (first, first)
     fewest, most = map(cars.plates_left_since, since)
-    if expected.is_away and most > ABSENT_MARKS:
+    if expected.is_away and most > ABSENT_TOMBSTONES:
         fewest = cars.plates_left_since(first)
         pinned = cars.passages_since(left - 2) - cars.passages_since(left + 2)
-        most = max(ABSENT_MARKS, fewest + pinned)
-    if not fewest <= stored.marks <= most:
-        yield f"{stored.marks} exit marks, not {fewest} to {most}"
+        most = max(ABSENT_TOMBSTONES, fewest + pinned)
+    if not fewest <= stored.tombstones <= most:
+        yield f"{stored.tombstones} tombstones, not {fewest} to {most}"
     if stored.requests > (requests := cars.passages_since(today - 1)):
         yield f"{stored.requests} request ids, more than the {requests} of two days"
     if stored.oldest_quarter * QUARTER_S * 1000 < expected.midnight_ms(today + 1 - COUNTS_DAYS):

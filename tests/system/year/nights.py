@@ -70,7 +70,7 @@ def play(nights: int, random: Random, *, has_early_cars: bool) -> dict[int, Cost
             print(f"night {night}: {costs[night]}", flush=True)
         stage.pass_ms(1_000)
         assert len({box.node.state.checksum() for box in boxes}) == 1, night
-        assert boxes[0].node.state.stays.mark_count < 120, night  # Three a day, for 30 days.
+        assert boxes[0].node.state.stays.tombstone_count < 120, night  # Three a day, for 30 days.
     return costs
 
 

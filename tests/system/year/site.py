@@ -14,7 +14,7 @@ from typing import Any, Final, NamedTuple
 import msgpack
 
 from parkingd.client.control.client import ControlClient, Trouble
-from parkingd.core.events.records import MARK_FIELDS, PLATE
+from parkingd.core.events.records import PLATE, TOMBSTONE_FIELDS
 from tests import ROOT
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
@@ -47,8 +47,8 @@ class Stored(NamedTuple):
     """Without the free pages of the database, and without its write-ahead log."""
     car_lines: int
     oldest_line_ms: int
-    marks: int
-    """The plates with an exit mark. Concurrent exits leave two marks."""
+    tombstones: int
+    """The plates with a tombstone. Concurrent exits leave two tombstones."""
     requests: int
     oldest_quarter: int
 
@@ -171,7 +171,7 @@ class Site:
             rows = [
                 msgpack.unpackb(it)[1:] for (it,) in database.execute("SELECT packed FROM record")
             ]
-            marks = len({row[PLATE] for row in rows if len(row) == MARK_FIELDS})
+            tombstones = len({row[PLATE] for row in rows if len(row) == TOMBSTONE_FIELDS})
         path.unlink()
         file_bytes = sum(it.stat().st_size for it in files)
-        return Stored(file_bytes, *numbers[:3], marks, *numbers[3:])
+        return Stored(file_bytes, *numbers[:3], tombstones, *numbers[3:])

@@ -74,7 +74,7 @@ def test_what_arrived_before_a_frozen_snapshot_and_was_covered_in_it_is_dropped(
     assert b.shown() == dots(one)
 
 
-def test_a_snapshot_from_a_site_that_has_dropped_a_mark_hides_what_the_mark_hid() -> None:
+def test_a_snapshot_from_a_site_that_has_dropped_a_tombstone_hides_what_the_tombstone_hid() -> None:
     """E0@A; X1@B; A gets 1, closes 0 and drops 1; snapshot A -> B; B gets 0."""
     a, b = sites(2)
     zero, one = a.enter(), b.exit()
@@ -82,7 +82,7 @@ def test_a_snapshot_from_a_site_that_has_dropped_a_mark_hides_what_the_mark_hid(
     a.mint(Removal("P", None, (dot(zero),)))
     assert a.collect() == 1
     b.join_snapshot(a.snapshot())
-    assert b.state.stays.mark_count == 0
+    assert b.state.stays.tombstone_count == 0
     b.take(zero)
     assert b.shown() == set()
 
@@ -105,8 +105,8 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
 
 
 def test_the_join_of_the_receiver_is_in_the_senders_context_before_it_freezes() -> None:
-    """Otherwise a node that joins from the snapshot could collect marks that the joiner has not
-    seen."""
+    """Otherwise a node that joins from the snapshot could collect tombstones that the joiner has
+    not seen."""
     a, b = sites(2)
     c = empty(a, 3)
     c.join_snapshot(a.snapshot())

@@ -1,6 +1,6 @@
 """Which cars are inside after each pair of entry, exit and correction, ordered or concurrent.
 
-The rules are those of docs/internals/cars.md#stays-and-exit-marks. ``a -> b`` is written as one
+The rules are those of docs/internals/cars.md#stays-and-tombstones. ``a -> b`` is written as one
 site doing both, ``a || b`` as two sites that exchange events afterwards.
 """
 
@@ -125,20 +125,20 @@ def test_an_exit_closes_both_stays_of_a_conflict_that_it_saw() -> None:
     assert conflicts(a, b) == [[], []]
 
 
-def test_an_exit_of_an_unknown_car_is_a_mark_and_no_error() -> None:
+def test_an_exit_of_an_unknown_car_is_a_tombstone_and_no_error() -> None:
     a, b = sites(2)
     leave = a.exit()
     assert shown_everywhere(a, b) == set()
-    assert [mark[SEQ] for mark in b.state.stays.marks_of("P")] == [leave.seq]
+    assert [tombstone[SEQ] for tombstone in b.state.stays.tombstones_of("P")] == [leave.seq]
 
 
-def test_a_removal_leaves_no_mark_and_cannot_hide_an_entry_it_did_not_know() -> None:
+def test_a_removal_leaves_no_tombstone_and_cannot_hide_an_entry_it_did_not_know() -> None:
     a, b = sites(2)
     a.enter()
     unseen = b.enter()
     a.remove()
     assert shown_everywhere(a, b) == dots(unseen)
-    assert a.state.stays.mark_count == 0
+    assert a.state.stays.tombstone_count == 0
 
 
 def test_a_removal_of_one_dot_settles_a_conflict() -> None:
@@ -211,12 +211,12 @@ def test_a_car_that_has_left_stays_outside_when_its_request_is_recorded_again() 
     assert shown_everywhere(a, b, c) == set()
 
 
-def test_a_later_exit_inherits_the_causes_of_the_marks_it_replaces() -> None:
+def test_a_later_exit_inherits_the_causes_of_the_tombstones_it_replaces() -> None:
     a, b = sites(2)
     a.enter(cause=CAUSE)
     a.exit()
     a.exit()
-    assert a.state.stays.mark_count == 1
+    assert a.state.stays.tombstone_count == 1
     b.enter(cause=CAUSE)
     assert shown_everywhere(a, b) == set()
 
@@ -364,14 +364,14 @@ def test_applying_any_event_again_changes_nothing() -> None:
         a.snapshot(),
         a.state.checksum(),
         a.state.stays.visible_count,
-        a.state.stays.mark_count,
+        a.state.stays.tombstone_count,
     )
     a.take(*b.log.values()).take(*a.log.values())
     after = (
         a.snapshot(),
         a.state.checksum(),
         a.state.stays.visible_count,
-        a.state.stays.mark_count,
+        a.state.stays.tombstone_count,
     )
     assert before == after
     assert dot(next(iter(b.log.values()))) in a.log

@@ -11,7 +11,7 @@ from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.context import denial_budget, journal
 from parkingd.protocol.replica import replica, request_expiry
 from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from tests.support.scripted import Box, Stage
 
 REQUEST = b"r" * 16
@@ -28,8 +28,8 @@ def commits(box: Box) -> list[Persist]:
 def short_retention(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(request_expiry, "REQUEST_MEMORY_MS", 3_000)
     monkeypatch.setattr(request_expiry, "RESTAMP_WAIT_MS", 0)
-    monkeypatch.setattr(exit_marks, "THIN_MS", 5_000)
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 8_000)
+    monkeypatch.setattr(tombstone_collector, "THIN_MS", 5_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 8_000)
 
 
 @pytest.mark.usefixtures("short_retention")
@@ -40,14 +40,14 @@ def test_a_car_causes_two_commits_at_each_node_and_its_garbage_waits_for_the_nex
         commits(box)
     boxes[0].track("KA1", REQUEST)
     stage.pass_ms(2_000)
-    mark = boxes[0].exit("KA1")
+    tombstone = boxes[0].exit("KA1")
     stage.pass_ms(12_000)
     assert [len(commits(box)) for box in boxes] == [2, 2, 2]
     boxes[1].track("KA2")
     for box in boxes:
         (batch,) = commits(box)
-        assert (mark in batch.dropped, REQUEST in batch.expired) == (True, True)
-        assert mark in batch.floors
+        assert (tombstone in batch.dropped, REQUEST in batch.expired) == (True, True)
+        assert tombstone in batch.floors
 
 
 @pytest.mark.usefixtures("short_retention")

@@ -30,7 +30,7 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
 )
 from parkingd.protocol.context.outbox import STALL_WARNING, STORAGE_WARNING
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import (
     Delta,
     Goodbye,
@@ -187,21 +187,21 @@ def test_a_remote_event_applies_at_once_but_enters_the_durable_vector_only_on_co
     assert all(pull.durable is None for pull in a.has_sent(Pull))
 
 
-def test_a_mark_is_not_collected_until_it_is_durable_on_every_member(
+def test_a_tombstone_is_not_collected_until_it_is_durable_on_every_member(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     stage = Stage()
     a, b = stage.found("a", "b")
     b.commits = False
     a.exit("KA1")
     stage.pass_ms(10_000)
-    assert b.node.state.stays.mark_count == 1
-    assert a.node.state.stays.mark_count == 1
+    assert b.node.state.stays.tombstone_count == 1
+    assert a.node.state.stays.tombstone_count == 1
     b.commits = True
     b.persist()
     stage.pass_ms(10_000)
-    assert a.node.state.stays.mark_count == b.node.state.stays.mark_count == 0
+    assert a.node.state.stays.tombstone_count == b.node.state.stays.tombstone_count == 0
 
 
 def test_a_retry_waits_until_the_remote_event_is_on_the_local_disk() -> None:

@@ -10,7 +10,7 @@ from parkingd.core.time.ids import DOT_ORIGIN
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.context.node_context import from_wire, to_wire
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import (
     Heartbeat,
     Hello,
@@ -38,11 +38,12 @@ def orphan(stage: Stage, *records: bytes) -> Box:
 def test_a_pending_stay_that_this_lot_has_closed_is_not_recorded_again(
     how: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Seed 40102: the mark was collected long ago, so only the dot shows that the stay is known.
+    """Seed 40102: the tombstone was collected long ago, so only the dot shows that the stay is
+    known.
 
     The stay had no request id, so no request effect is stored either.
     """
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     a.track("KA1")
@@ -52,7 +53,7 @@ def test_a_pending_stay_that_this_lot_has_closed_is_not_recorded_again(
     else:
         a.ask(Remove("KA1", None, None), Change)
     stage.pass_ms(8_000)
-    assert a.node.state.stays.mark_count == 0
+    assert a.node.state.stays.tombstone_count == 0
     c = orphan(stage, pack_record(stay))
     stage.pass_ms(8_000)
     assert c.node.is_synced(), "nothing is pending"

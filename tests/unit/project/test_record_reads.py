@@ -18,11 +18,11 @@ from parkingd.core.time import hybrid
 
 PACKAGE = Path(parkingd.__file__).parent
 
-RECORD_NAME = re.compile(r"(^|_)(stay|mark|record|effect|extra|dot)$")
-RECORDS_NAME = re.compile(r"(^|_)(stays|marks|records|effects|dots)$")
+RECORD_NAME = re.compile(r"(^|_)(stay|tombstone|record|effect|extra|dot)$")
+RECORDS_NAME = re.compile(r"(^|_)(stays|tombstones|records|effects|dots)$")
 RECORD_TYPES = {
     "Stay",
-    "Mark",
+    "Tombstone",
     "Record",
     "UnknownRecord",
     "Listed",
@@ -96,7 +96,7 @@ def test_no_record_is_read_by_number_and_no_time_is_shifted_by_a_literal() -> No
     "source",
     [
         "stay[5]",
-        "self.last_mark[:2]",
+        "self.last_tombstone[:2]",
         "it[EXTRA][2]",
         "stays[0][3]",
         "def f(other: Stay | None): return other[3]",

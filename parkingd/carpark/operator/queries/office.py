@@ -228,7 +228,7 @@ class OfficeQueries:
         text = next((it for it in texts if it and not misread_key(it, key)), None)
         since_ms = max(map(stay_since_ms, stays), default=None)
         is_gone = bool(stays) and not self._shared.replica.state.count.counted(key)
-        left = [physical_ms(it[TIME]) for it in self._shared.replica.state.stays.marks_of(key)]
+        left = [physical_ms(it[TIME]) for it in self._shared.replica.state.stays.tombstones_of(key)]
         passed_ms = max([since_ms or 0, *left])
         return PlateFacts(since_ms, text, passed_ms, is_gone)
 

@@ -18,7 +18,7 @@ from parkingd.carpark.operator.queries.id_supply import supply_warnings
 from parkingd.carpark.operator.queries.log_rows import log_row
 from parkingd.carpark.readings.car_events.plate_keys import key_of
 from parkingd.carpark.readings.car_repairs import invalid_plate
-from parkingd.core.cars.mark_collection import oldest_marks
+from parkingd.core.cars.old_tombstones import oldest_tombstones
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import (
@@ -76,7 +76,7 @@ from parkingd.protocol.cluster.membership.attendance import Attendance, Unreache
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.outbox import STORAGE_WARNING
 from parkingd.protocol.members import ALIVE, GONE, Member, MemberState
-from parkingd.protocol.replication.exit_marks import MARKS_MS
+from parkingd.protocol.replication.tombstone_collector import TOMBSTONE_RETENTION_MS
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from parkingd.protocol.wire.messages import Address
 
@@ -87,7 +87,7 @@ WARNING_NOT_SYNCED: Final = "not_synced"
 """This node has not synchronised with its members since it started, so its data may be stale."""
 
 OVERDUE_MS: Final = 24 * 3600 * 1000
-"""An exit mark that outlives its retention by this long is waiting for a member."""
+"""A tombstone that outlives its retention by this long is waiting for a member."""
 
 _HOLD_WARNINGS: Final = {OPEN: WarningKind.GATE_HELD_OPEN, CLOSED: WarningKind.GATE_CLOSED}
 
@@ -413,7 +413,7 @@ class Reports:
         if count := len(state.unknown.events):
             word = "event" if count == 1 else "events"
             yield WarningKind.UNKNOWN_EVENTS.of(count=count, events=word, version=settings.version)
-        yield from self._overdue_marks(now)
+        yield from self._overdue_tombstones(now)
 
     def _lot_warnings(self, rows: tuple[GateRow, ...], now: Now) -> Iterator[NodeWarning]:
         shared = self._shared
@@ -456,13 +456,13 @@ class Reports:
                 note = change if key in ("spaces", "gates") else ""
                 yield WarningKind.CONFIGURATION_DIFFERS.of(key=key, value=value, own=own, note=note)
 
-    def _overdue_marks(self, now: Now) -> Iterator[NodeWarning]:
-        """Warn of exit marks (tombstones) that cannot be garbage-collected because a member has not
+    def _overdue_tombstones(self, now: Now) -> Iterator[NodeWarning]:
+        """Warn of tombstones that cannot be garbage-collected because a member has not
         received them."""
         shared = self._shared
         state = shared.replica.state
-        overdue_ms = shared.clock.expiry_time_ms(now) - MARKS_MS - OVERDUE_MS
-        if overdue_ms <= 0 or not oldest_marks(state.stays, from_ms(overdue_ms), 1):
+        overdue_ms = shared.clock.expiry_time_ms(now) - TOMBSTONE_RETENTION_MS - OVERDUE_MS
+        if overdue_ms <= 0 or not oldest_tombstones(state.stays, from_ms(overdue_ms), 1):
             return
         roster = state.roster.members(state.context.vector, state.metadata.released)
         live = {shared.replica_id, *(m.replica for m in shared.members.alive())}

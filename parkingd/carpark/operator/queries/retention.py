@@ -1,5 +1,4 @@
-"""How many log events and exit marks (tombstones) are kept, and which members have yet to store
-them.
+"""How many log events and tombstones are kept, and which members have yet to store them.
 
 Garbage collection waits until the durable vector of every replica in the roster covers an event:
 see `core.lot.roster`. These figures come from the same vectors. A replica that has not reported its
@@ -36,9 +35,11 @@ def retained_log(replica: Replica) -> Retained:
 
 
 def retained_tombstones(replica: Replica) -> Retained:
-    """How many exit marks (tombstones) are kept, and which members have yet to store them."""
+    """How many tombstones are kept, and which members have yet to store them."""
     stays = replica.state.stays
-    return Retained(stays.mark_count, _waits_for(replica, lambda it: _marks_after(stays, it)))
+    return Retained(
+        stays.tombstone_count, _waits_for(replica, lambda it: _tombstones_after(stays, it))
+    )
 
 
 def _waits_for(
@@ -55,15 +56,15 @@ def _waits_for(
     return tuple((name, count) for name, count in sorted(counts.items()) if count)
 
 
-def _marks_after(stays: Stays, durable: Mapping[ReplicaId, int]) -> int:
-    """The number of exit marks (tombstones) that this version vector does not cover, up to
+def _tombstones_after(stays: Stays, durable: Mapping[ReplicaId, int]) -> int:
+    """The number of tombstones that this version vector does not cover, up to
     `TOMBSTONES_COUNTED_MAX`. The newest are checked first, because few of them have been replaced
     by a later exit."""
     count = 0
-    for origin, order in stays.mark_order.items():
+    for origin, order in stays.tombstone_order.items():
         for seq, plate in reversed(order):
             if seq <= durable.get(origin, 0) or count == TOMBSTONES_COUNTED_MAX:
                 break
-            if find_by_dot(stays.marks_of(plate), (origin, seq)) is not None:
+            if find_by_dot(stays.tombstones_of(plate), (origin, seq)) is not None:
                 count += 1
     return count

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
-from parkingd.core.count.notes import COUNTED_NOTE, earlier_marks, kept_marks, since_note
+from parkingd.core.count.notes import COUNTED_NOTE, earlier_tombstones, kept_tombstones, since_note
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -23,8 +23,8 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import (
     CAUSE,
     CAUSES,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     is_of_removal,
     stay_cause,
@@ -55,8 +55,8 @@ def backdated_time(
     return hybrid.end_of_ms(time) if is_exit else time
 
 
-def is_before(record: Stay | Mark, at: HybridTime | None, latest: HybridTime) -> bool:
-    """Whether this stay or exit mark precedes an event at the time ``at`` (None means now). A time
+def is_before(record: Stay | Tombstone, at: HybridTime | None, latest: HybridTime) -> bool:
+    """Whether this stay or tombstone precedes an event at the time ``at`` (None means now). A time
     after ``latest`` came from a wrong clock and says nothing, so such a record counts as
     earlier."""
     return at is None or not at < time_of(record) <= latest
@@ -74,14 +74,14 @@ def mint_entry(
     since_ms: int | None = None,
     flags: int = 0,
     latest: HybridTime = HYBRID_MAX,
-    spared: tuple[Stay | Mark, ...] = (),
+    spared: tuple[Stay | Tombstone, ...] = (),
 ) -> Event:
     """Record that this car came in. The event ends the earlier stays of the plate that are known
     here.
 
     ``text`` is the plate as it was given. ``at`` is when the car came, if that was earlier than
     now. ``since_ms`` is the time to display instead of the time of the event. A stay later than
-    ``latest`` has a wrong time, and counts as earlier. The stays and exit marks in ``spared`` are
+    ``latest`` has a wrong time, and counts as earlier. The stays and tombstones in ``spared`` are
     not affected.
     """
     stays = replica.state.stays
@@ -181,7 +181,7 @@ def mint_exit(
     latest: HybridTime = HYBRID_MAX,
     is_provisional: bool = False,
     slow_until: HybridTime = 0,
-    spared: tuple[Stay | Mark, ...] = (),
+    spared: tuple[Stay | Tombstone, ...] = (),
 ) -> tuple[Event, Exit]:
     """Record that this car left, which ends every earlier stay.
 
@@ -190,27 +190,27 @@ def mint_exit(
     - ``misread``: a stay that was recorded as an entry but was really this exit.
     - ``is_provisional``: a clock correction may move this exit before other exits, so it replaces
       no other exit.
-    - ``slow_until``: a backdated exit removes no stay or exit mark from before this time, because a
+    - ``slow_until``: a backdated exit removes no stay or tombstone from before this time, because a
       slow clock may have stamped it. See `slow_times`.
     """
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
     inside = [stay for stay in visible if is_before(stay, at, latest)]
 
-    def is_ended(record: Stay | Mark) -> bool:
+    def is_ended(record: Stay | Tombstone) -> bool:
         is_doubtful = time_of(record) < slow_until or record in spared
         return at is None or (not is_doubtful and is_before(record, at, latest))
 
     known = tuple(filter(is_ended, stays.stays_of(plate)))
-    replaceable = () if is_provisional else stays.marks_of(plate)
-    marks = [m for m in replaceable if not is_of_removal(m) and is_ended(m)]
+    replaceable = () if is_provisional else stays.tombstones_of(plate)
+    tombstones = [m for m in replaceable if not is_of_removal(m) and is_ended(m)]
     causes = dict.fromkeys(stays.causes_of(known))
-    for mark in sorted(marks, key=time_of, reverse=True):
-        causes.update(dict.fromkeys(mark[CAUSES]))
+    for tombstone in sorted(tombstones, key=time_of, reverse=True):
+        causes.update(dict.fromkeys(tombstone[CAUSES]))
     if replica.state.metadata.is_likely:
-        earlier = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
-        needed = kept_marks(earlier, replica.state.metadata.hand_count.time)
-        marks = [it for it in marks if it not in needed]
+        earlier = earlier_tombstones(stays, plate, hybrid.latest_of(physical_ms))
+        needed = kept_tombstones(earlier, replica.state.metadata.hand_count.time)
+        tombstones = [it for it in tombstones if it not in needed]
     for other in other_keys(stays, plate):
         twins = filter(is_ended, stays.visible(other))
         causes.update(dict.fromkeys(map(stay_cause, twins)))
@@ -223,14 +223,18 @@ def mint_exit(
     else:
         group = _group_at(replica, plate, at, physical_ms)
     absent_ms = absences(replica.saved_values).values()
-    if absent_ms and is_long_after(since_ms, min(absent_ms)):  # The new mark may be dropped first.
-        kept = earlier_marks(stays, plate, hybrid.latest_of(physical_ms))
-        marks = [it for it in marks if it not in kept or not is_pinned(it, max(absent_ms))]
+    if absent_ms and is_long_after(
+        since_ms, min(absent_ms)
+    ):  # The new tombstone may be dropped first.
+        kept = earlier_tombstones(stays, plate, hybrid.latest_of(physical_ms))
+        tombstones = [
+            it for it in tombstones if it not in kept or not is_pinned(it, max(absent_ms))
+        ]
     body = Exit(
         plate,
         gate if gate <= GATES_MAX else 0,  # 0: the gate number is out of range
         request,
-        (*open_dots(known), *map(dot_of, marks))[:COVERS_MAX],
+        (*open_dots(known), *map(dot_of, tombstones))[:COVERS_MAX],
         tuple(causes)[:CAUSES_MAX],
         matched,
         since_ms,

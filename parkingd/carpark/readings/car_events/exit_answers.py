@@ -9,8 +9,8 @@ from parkingd.core.events.kinds import (
     MATCHED_NONE,
 )
 from parkingd.core.events.records import (
-    Mark,
     RequestEffect,
+    Tombstone,
 )
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
@@ -23,9 +23,9 @@ from parkingd.protocol.api.outcomes import (
 MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}
 
 
-def exit_of_mark(mark: Mark, dot: Dot, warnings: tuple[str, ...]) -> Exit:
+def exit_of_tombstone(tombstone: Tombstone, dot: Dot, warnings: tuple[str, ...]) -> Exit:
     """The response to a further reading of this exit."""
-    _, _, time, plate, gate, _, _, matched, since = mark
+    _, _, time, plate, gate, _, _, matched, since = tombstone
     stay_s = stay_seconds(hybrid.physical_ms(time), since)
     return Exit(plate, gate, MATCHED_WORDS[matched], stay_s, dot, warnings)
 

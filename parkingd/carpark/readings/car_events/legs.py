@@ -43,8 +43,8 @@ from parkingd.core.events.records import (
     REQUEST,
     SINCE,
     STAY_FIELDS,
-    Mark,
     Stay,
+    Tombstone,
     dot_of,
     effect_dot,
     is_of_removal,
@@ -69,9 +69,9 @@ class Leg(NamedTuple):
     time: HybridTime
     dot: Dot
     """The event that represents the leg."""
-    record: Stay | Mark | None = None
-    """The stay or mark of the leg; None if the car has passed a gate again since, or the record was
-    removed."""
+    record: Stay | Tombstone | None = None
+    """The stay or tombstone of the leg; None if the car has passed a gate again since, or the
+    record was removed."""
     is_second_reading: bool = False
     """Another request has made the record."""
 
@@ -111,14 +111,14 @@ def ending_id(request: bytes) -> bytes:
     return derived_id(request, "ended")
 
 
-def is_withdrawn(stays: Stays, record: Stay | Mark) -> bool:
+def is_withdrawn(stays: Stays, record: Stay | Tombstone) -> bool:
     """Whether a node has withdrawn this entry or exit."""
     request = id_of(record)
     return withdrawal_id(request) in stays.requests or ending_id(request) in stays.requests
 
 
-def id_of(record: Stay | Mark) -> bytes:
-    """The id of the request that made this stay or exit mark, or else its own dot."""
+def id_of(record: Stay | Tombstone) -> bytes:
+    """The id of the request that made this stay or tombstone, or else its own dot."""
     return record[REQUEST] or dot_cause(dot_of(record))
 
 
@@ -140,7 +140,7 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
         is_entry = stays.is_ended_or_corrected(request) if is_reread else verb != VERB_EXIT
         is_earlier = is_reread and time_of(record) <= time
         is_same = is_entry and not is_imported(record) and (is_earlier or is_read_again(record))
-        is_same = is_same and stays.latest_mark_time(plate) < time
+        is_same = is_same and stays.latest_tombstone_time(plate) < time
     else:
         is_exit = is_reread and not stays.is_ended_or_corrected(request)
         is_earlier = time_of(record) <= time or removals.is_exit_recorded_again(record, effect)
@@ -150,15 +150,17 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
     return Leg(request, plate, time_of(record), dot_of(record), record, is_reread)
 
 
-def latest_record(stays: Stays, plate: str) -> Stay | Mark | None:
-    """The stay of this car if it is inside, or else the mark (tombstone) of its last exit."""
+def latest_record(stays: Stays, plate: str) -> Stay | Tombstone | None:
+    """The stay of this car if it is inside, or else the tombstone of its last exit."""
     if inside := stays.visible(plate):
         return max(inside, key=time_of)
-    marks = (mark for mark in stays.marks_of(plate) if not is_of_removal(mark))
-    return max((it for it in marks if not is_withdrawn(stays, it)), key=time_of, default=None)
+    tombstones = (
+        tombstone for tombstone in stays.tombstones_of(plate) if not is_of_removal(tombstone)
+    )
+    return max((it for it in tombstones if not is_withdrawn(stays, it)), key=time_of, default=None)
 
 
-def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
+def withdraw(shared: NodeContext, record: Stay | Tombstone, now: Now) -> Event:
     """Take this entry or exit back. The withdrawal has the same time as the entry or exit, so that
     both fall into the same period of a report."""
     replica, stays = shared.replica, shared.replica.state.stays
@@ -174,12 +176,12 @@ def withdraw(shared: NodeContext, record: Stay | Mark, now: Now) -> Event:
         event = replica.mint_at(body, time)
         _restore(shared, plate, replaced, time)
         return event
-    marks: tuple[Dot, ...] = ()
-    if not record[CAUSES]:  # Otherwise the mark must go on hiding what it has closed.
-        marks = tuple(dot_of(it) for it in stays.marks_of(plate) if id_of(it) == request)
-    elif replica.state.metadata.is_likely:  # The count ignores a mark whose dot is closed.
+    tombstones: tuple[Dot, ...] = ()
+    if not record[CAUSES]:  # Otherwise the tombstone must go on hiding what it has closed.
+        tombstones = tuple(dot_of(it) for it in stays.tombstones_of(plate) if id_of(it) == request)
+    elif replica.state.metadata.is_likely:  # The count ignores a tombstone whose dot is closed.
         causes += (dot_cause(dot_of(record)),)
-    body = removals.exit_withdrawal(record, withdrawal_id(request), marks[:COVERS_MAX], causes)
+    body = removals.exit_withdrawal(record, withdrawal_id(request), tombstones[:COVERS_MAX], causes)
     event = replica.mint_at(body, time)
     if record[MATCHED] == MATCHED_NONE:
         replica.mint(removals.settlement(plate, request), shared.event_time_ms(now))
@@ -245,12 +247,12 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. A second reading of the same entry does not
     count as a replacement."""
     entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
-    left = stays.latest_mark_time(stay[PLATE])
+    left = stays.latest_tombstone_time(stay[PLATE])
     candidates = []
-    for mark in stays.marks_of(stay[PLATE]):
-        if not is_of_removal(mark) or removals.replacing_entry(mark) not in entries:
+    for tombstone in stays.tombstones_of(stay[PLATE]):
+        if not is_of_removal(tombstone) or removals.replacing_entry(tombstone) not in entries:
             continue
-        for cause in mark[CAUSES]:
+        for cause in tombstone[CAUSES]:
             effect = stays.request_effect(cause)
             if effect and effect[EFFECT_GATE] and left < effect[EFFECT_TIME] < time_of(stay):
                 since_ms = physical_ms(effect[EFFECT_TIME])

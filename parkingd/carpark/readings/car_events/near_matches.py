@@ -54,7 +54,7 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     if len(matches) != 1 or stays.visible(key):
         return key
     listed = key_of(shared, matches[0]) or key
-    return listed if is_entry or stays.visible(listed) or stays.marks_of(listed) else key
+    return listed if is_entry or stays.visible(listed) or stays.tombstones_of(listed) else key
 
 
 def completed_key(

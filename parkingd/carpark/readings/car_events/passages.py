@@ -145,7 +145,7 @@ def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
         plate is not None
         and not may_be_same_car(plate, leg.plate)
         and plate_distance(plate, leg.plate) is None
-        and not any(leg.id in mark[CAUSES] for mark in stays.marks_of(plate))
+        and not any(leg.id in tombstone[CAUSES] for tombstone in stays.tombstones_of(plate))
     )
     if abs(message.read_ms - physical_ms(leg.time)) < PASSAGE_MS:
         # A reading that was taken for the car before it turns out to be a car of its own.
@@ -177,7 +177,7 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
 
 
 def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
-    """Record that this entry or exit (``leg``) is withdrawn, if its stay or exit mark came from
+    """Record that this entry or exit (``leg``) is withdrawn, if its stay or tombstone came from
     another request. The withdrawal itself names only that other request."""
     if leg.record is not None and id_of(leg.record) != leg.id:
         shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)

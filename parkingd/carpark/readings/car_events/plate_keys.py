@@ -47,7 +47,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         known = [each for each in same if region_of(each) == region]
         if len(known) > 1 or known[0] != key:
             return next(
-                (each for each in known if stays.stays_of(each) or stays.marks_of(each)), key
+                (each for each in known if stays.stays_of(each) or stays.tombstones_of(each)), key
             )
     return key
 

@@ -16,7 +16,7 @@ from parkingd.core.events.records import (
     CAUSES,
     NOTE_PREFIX,
     PLATE,
-    Mark,
+    Tombstone,
     dot_of,
     effect_dot,
     is_of_removal,
@@ -31,34 +31,34 @@ def merge_cycle(stays: Stays, plate: str) -> list[bytes]:
     closers = _closers(stays, plate)
     successors = _successors(stays, closers)
     merged: dict[bytes | None, list[bytes]] = {}
-    for request, marks in closers.items():
-        is_ended = len(marks) < stays.closing_count(request) or any(
+    for request, tombstones in closers.items():
+        is_ended = len(tombstones) < stays.closing_count(request) or any(
             map(is_corrected, stays.stays_of_cause(request))
         )
-        for mark in marks:
-            merged.setdefault(None if is_ended else successors.get(mark), []).append(request)
+        for tombstone in tombstones:
+            merged.setdefault(None if is_ended else successors.get(tombstone), []).append(request)
     ended = merged.pop(None, [])
     for request in ended:
         ended.extend(merged.pop(request, ()))
     return sorted(closers.keys() - set(ended), key=lambda it: (it not in merged, it))
 
 
-def _closers(stays: Stays, plate: str) -> dict[bytes, list[Mark]]:
+def _closers(stays: Stays, plate: str) -> dict[bytes, list[Tombstone]]:
     """For each request id of this car, the removals that end the stays of that request. A second
     reading may have a look-alike plate, so the search includes the plates under which other nodes
     have recorded these requests."""
-    closers: dict[bytes, list[Mark]] = {}
+    closers: dict[bytes, list[Tombstone]] = {}
     plates = [stays.slot_key(plate)]
     for each in plates:
-        for mark in filter(is_of_removal, stays.marks_of(each)):
-            for request in (it for it in mark[CAUSES] if not it.startswith(NOTE_PREFIX)):
-                closers.setdefault(request, []).append(mark)
+        for tombstone in filter(is_of_removal, stays.tombstones_of(each)):
+            for request in (it for it in tombstone[CAUSES] if not it.startswith(NOTE_PREFIX)):
+                closers.setdefault(request, []).append(tombstone)
                 others = (stays.slot_key(it[PLATE]) for it in stays.stays_of_cause(request))
                 plates.extend(it for it in others if it not in plates)
     return closers
 
 
-def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, bytes]:
+def _successors(stays: Stays, closers: dict[bytes, list[Tombstone]]) -> dict[Tombstone, bytes]:
     """For each removal that merges a request into one of the requests in ``closers``: that target
     request (the successor).
 
@@ -69,20 +69,20 @@ def _successors(stays: Stays, closers: dict[bytes, list[Mark]]) -> dict[Mark, by
     """
     names = {removals.successor_note(it): it for it in closers}
     entries = {dot_of(stay): it for it in closers for stay in stays.stays_of_cause(it)}
-    successors: dict[Mark, bytes] = {}
+    successors: dict[Tombstone, bytes] = {}
     replaced: dict[bytes, bytes] = {}
-    second_readings: dict[Mark, bytes] = {}
-    for request, marks in closers.items():
+    second_readings: dict[Tombstone, bytes] = {}
+    for request, tombstones in closers.items():
         effect = stays.requests.get(request)
-        for mark in marks:
-            if (note := removals.note_of(mark)) is not None:
+        for tombstone in tombstones:
+            if (note := removals.note_of(tombstone)) is not None:
                 successor = names.get(note)
             else:
-                successor = entries.get(removals.replacing_entry(mark))
-                if effect and effect_dot(effect) == dot_of(mark):
-                    second_readings[mark] = request
-            if successor is not None and successor not in mark[CAUSES]:
-                successors[mark], replaced[successor] = successor, request
+                successor = entries.get(removals.replacing_entry(tombstone))
+                if effect and effect_dot(effect) == dot_of(tombstone):
+                    second_readings[tombstone] = request
+            if successor is not None and successor not in tombstone[CAUSES]:
+                successors[tombstone], replaced[successor] = successor, request
     return successors | {
-        mark: replaced[it] for mark, it in second_readings.items() if it in replaced
+        tombstone: replaced[it] for tombstone, it in second_readings.items() if it in replaced
     }

@@ -14,7 +14,7 @@ from parkingd.protocol.context.node_context import NodeContext
 
 PAUSE_MAX: Final = 2 * DAY
 """How far the horizon may have fallen behind under `count listed` and still be used. If it has
-stood still for longer, marks after it may be gone."""
+stood still for longer, tombstones after it may be gone."""
 
 
 def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) -> None:

@@ -280,7 +280,9 @@ class Founding:
         for number, record in list(replica.pending.items())[:IMPORT_ROWS_MAX]:
             stay = cast(Stay, record)
             cause = stay_cause(stay)
-            has_left = physical_ms(state.stays.latest_mark_time(stay[PLATE])) > stay_since_ms(stay)
+            has_left = physical_ms(state.stays.latest_tombstone_time(stay[PLATE])) > stay_since_ms(
+                stay
+            )
             is_known = state.context.contains(*dot_of(stay))  # The stay came from this very lot.
             if state.stays.request_effect(cause) is None and not has_left and not is_known:
                 extra = stay[EXTRA]

@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from parkingd.cli.text.render import as_table
-from parkingd.core.count.notes import MARKS_KEPT
+from parkingd.core.count.notes import TOMBSTONES_KEPT
 from parkingd.formats.documents.documents import to_document
 from tests.support.counted_lot import PLATES, UNREAD
 
 
 @pytest.mark.slow
-def test_the_count_lasts_longer_than_the_marks_of_its_cars(lot):
+def test_the_count_lasts_longer_than_the_tombstones_of_its_cars(lot):
     lot.learn_short_stays()
     lot.come(*PLATES[:3])
     lot.do("set_inside", inside=10)
@@ -19,7 +19,7 @@ def test_the_count_lasts_longer_than_the_marks_of_its_cars(lot):
     lot.after(hours=1)
     lot.leave(PLATES[0], UNREAD, "ZZZ999")
     assert {lot.after(days=2) for _ in range(35)} == {6}
-    assert lot.b.node.state.stays.mark_count == 0
+    assert lot.b.node.state.stays.tombstone_count == 0
     lot.b.start(knows=["a"])
     lot.stage.pass_ms(10_000)
     lot.leave(PLATES[2])
@@ -32,7 +32,7 @@ def test_a_counted_car_stays_subtracted_however_often_it_returns(lot, was_record
     if was_recorded:
         lot.come("KAPI314")
     lot.do("set_inside", inside=3)
-    for _ in range(MARKS_KEPT + 3):
+    for _ in range(TOMBSTONES_KEPT + 3):
         lot.leave("KAPI314")
         lot.come("KAPI314")
     assert lot.after() == 3

@@ -8,15 +8,15 @@ from parkingd.core.count import view
 from parkingd.core.lot.horizon import Horizon, horizon_of
 from parkingd.core.state import group_counts
 from parkingd.core.time.hybrid import DAY, from_ms
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from tests.support.counted_lot import LOOP_OUT, PLATES, UNREAD, unlike_plates
 
 pytestmark = pytest.mark.slow
 
 
-def test_beyond_the_limit_of_marks_all_nodes_have_the_same_shorter_history(lot, monkeypatch):
-    monkeypatch.setattr(exit_marks, "MARKS_MAX", 10)
-    monkeypatch.setattr(exit_marks, "SLICE_MAX", 3)
+def test_beyond_the_limit_of_tombstones_all_nodes_have_the_same_shorter_history(lot, monkeypatch):
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONES_MAX", 10)
+    monkeypatch.setattr(tombstone_collector, "SLICE_MAX", 3)
     lot.apply(LOOP_OUT)
     lot.do("set_inside", inside=5)
     for plate in unlike_plates(30):
@@ -24,7 +24,7 @@ def test_beyond_the_limit_of_marks_all_nodes_have_the_same_shorter_history(lot, 
         lot.leave(UNREAD)
         assert lot.after() == 5
     states = [box.node.state for box in (lot.a, lot.b)]
-    assert [it.stays.mark_count for it in states] == [10, 10]
+    assert [it.stays.tombstone_count for it in states] == [10, 10]
     first, second = (it.count.current().history.anonymous for it in states)
     assert first == second
     assert lot.do("lot").listed == len(first) + 5
@@ -104,10 +104,12 @@ def test_a_horizon_from_a_fast_clock_is_replaced(lot):
     assert horizon_of(lot.b.node.state.metadata).began < from_ms(lot.b.now.wall_ms)
 
 
-def test_a_backdated_mark_does_not_stop_the_horizon_at_the_limit_of_marks(lot, monkeypatch):
-    monkeypatch.setattr(exit_marks, "MARKS_MAX", 3)
-    monkeypatch.setattr(exit_marks, "SLICE_MAX", 2)
+def test_a_backdated_tombstone_does_not_stop_the_horizon_at_the_limit_of_tombstones(
+    lot, monkeypatch
+):
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONES_MAX", 3)
+    monkeypatch.setattr(tombstone_collector, "SLICE_MAX", 2)
     for plate, days in zip(PLATES, (5, 29, 4, 3, 2, 1), strict=True):
         lot.do("exit", plate=plate, gate=2, time_ms=lot.a.now.wall_ms - days * 86_400_000)
     lot.stage.pass_ms(10_000)
-    assert lot.a.node.state.stays.mark_count == 3
+    assert lot.a.node.state.stays.tombstone_count == 3

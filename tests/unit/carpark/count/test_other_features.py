@@ -34,7 +34,9 @@ def test_the_count_by_hand_outlasts_a_wrong_date(stage, lot, days, wrong):
     lot.do("set_inside", inside=20)
     lot.leave(UNREAD)
     lot.live(days=28)
-    lot.after(days=1, hours=12)  # The horizon has just passed the exit, whose mark is still there.
+    lot.after(
+        days=1, hours=12
+    )  # The horizon has just passed the exit, whose tombstone is still there.
     for skew_ms in (days * DAY_MS, 0):
         for name in wrong:
             stage.boxes[name].skew_ms = skew_ms

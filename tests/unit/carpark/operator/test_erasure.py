@@ -59,7 +59,7 @@ def traces(box: Box, plate: str = "KA314") -> list[str]:
     places = {
         "records": repr(state.records()),
         "requests": repr(state.stays.requests),
-        "order": repr(state.stays.mark_order),
+        "order": repr(state.stays.tombstone_order),
         "rest": repr((state.stays.anomalies, state.stays.conflicts, state.stays._spellings)),
         "log": repr([packed for *_, packed in log.entries()]),
         "disk: records": repr(image.records),
@@ -477,14 +477,16 @@ def test_a_car_that_returns_with_a_region_is_recorded_under_its_plate() -> None:
 
 
 @pytest.mark.parametrize("is_erasure_first", [True, False])
-def test_the_mark_of_a_removal_in_the_millisecond_of_an_erasure_is_erased(is_erasure_first) -> None:
+def test_the_tombstone_of_a_removal_in_the_millisecond_of_an_erasure_is_erased(
+    is_erasure_first,
+) -> None:
     key, time = erased_key("KA314"), from_ms(WALL_MS)
     erasure = ev.Event(1, 1, time, ev.Setting(erasure_register(key), time, None))
     removal = ev.Event(2, 1, time + 1, ev.Removal("KA314", None, causes=(CAME,)))
     state = LotState()
     for event in (erasure, removal) if is_erasure_first else (removal, erasure):
         state.apply(event)
-    assert [mark[PLATE] for mark in state.stays.marks_of("KA314")] == [key]
+    assert [tombstone[PLATE] for tombstone in state.stays.tombstones_of("KA314")] == [key]
 
 
 def test_a_repair_from_a_snapshot_that_precedes_an_erasure_does_not_bring_the_plate_back() -> None:

@@ -277,14 +277,17 @@ def test_the_log_and_the_tombstones_wait_for_an_absent_member_until_it_returns()
     for _ in range(3):  # Each exit of this car replaces the tombstone of the one before.
         a.track("KA1"), stage.pass_ms(60_000), b.exit("KA1"), stage.pass_ms(60_000)
     answer = replicas(a)
-    marks = a.node.state.stays.mark_count
+    tombstones = a.node.state.stays.tombstone_count
     assert (answer.log.kept, answer.log.waits_for) == (6, (("c", 6),))
-    assert (answer.tombstones.kept, answer.tombstones.waits_for) == (marks, (("c", marks - 1),))
+    assert (answer.tombstones.kept, answer.tombstones.waits_for) == (
+        tombstones,
+        (("c", tombstones - 1),),
+    )
     c.start(knows=["a"])
     stage.pass_ms(15_000)
     answer = replicas(a)
     assert (answer.log.kept, answer.log.waits_for) == (0, ())
-    assert (answer.tombstones.kept, answer.tombstones.waits_for) == (marks, ())
+    assert (answer.tombstones.kept, answer.tombstones.waits_for) == (tombstones, ())
 
 
 def test_after_a_restart_an_absent_member_is_unknown_and_holds_everything_until_forgotten() -> None:

@@ -34,7 +34,7 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
     Wait,
 )
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from tests.support.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warnings, warns
@@ -222,12 +222,12 @@ def test_members_are_listed_with_their_state_and_the_local_node_first() -> None:
     assert status.root == c.ask(ReadStatus(), Status).root
 
 
-def test_the_warning_about_retained_exit_marks_names_the_absent_members(
+def test_the_warning_about_retained_tombstones_names_the_absent_members(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     for module, name in (
-        (exit_marks, "MARKS_MS"),
-        (reports, "MARKS_MS"),
+        (tombstone_collector, "TOMBSTONE_RETENTION_MS"),
+        (reports, "TOMBSTONE_RETENTION_MS"),
         (reports, "OVERDUE_MS"),
     ):
         monkeypatch.setattr(module, name, 1_000)

@@ -28,7 +28,7 @@ from parkingd.protocol.api.outcomes import (
 )
 from parkingd.protocol.clock import cluster_clock, lower_bound
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.support.scripted import Box, Stage
 
@@ -79,7 +79,7 @@ def test_a_retried_entry_returns_the_original_response_and_records_nothing() -> 
 
 
 @pytest.mark.slow
-def test_a_retried_exit_returns_the_original_response_and_leaves_no_second_mark() -> None:
+def test_a_retried_exit_returns_the_original_response_and_leaves_no_second_tombstone() -> None:
     stage, a, b = pair()
     a.track("KA1")
     stage.pass_ms(60_000)
@@ -97,12 +97,12 @@ def test_a_retried_exit_returns_the_original_response_and_leaves_no_second_mark(
 def test_an_entry_retried_after_the_car_has_left_does_not_bring_it_back(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     stage, a, b = pair()
     first = a.ask(Track("KA1", 1, REQUEST), Entry)
     b.exit("KA1")
     stage.pass_ms(20_000)
-    assert a.node.state.stays.mark_count == 0, "only the request id remains"
+    assert a.node.state.stays.tombstone_count == 0, "only the request id remains"
     for box in (a, b):
         assert box.ask(Track("KA1", 1, REQUEST), Entry).dot == first.dot
         assert box.shown("KA1") == set()

@@ -196,7 +196,7 @@ def with_a_future_exit() -> tuple[Stage, Box, Box]:
     stage.partition("c")
     b.skew_ms = 0
     b.start(knows=["a"])
-    wait_until(stage, lambda: bool(a.node.state.stays.marks_of("KA1")))
+    wait_until(stage, lambda: bool(a.node.state.stays.tombstones_of("KA1")))
     stage.pass_ms(15_000)
     return stage, a, c
 
@@ -277,7 +277,7 @@ def test_a_late_second_reading_from_before_a_wrong_clock_step_is_restamped(
     assert "read_again" in a.ask(kind("KA1", 1, REQUEST, asked_ms=asked_ms), outcome).warnings
     a.skew_ms = b.skew_ms = 0
     stage.pass_ms(15_000)
-    left_ms = physical_ms(b.node.state.stays.latest_mark_time("KA1"))
+    left_ms = physical_ms(b.node.state.stays.latest_tombstone_time("KA1"))
     assert abs((left_ms or since_ms(b, "KA1")) - read_ms) < 100
 
 

@@ -26,16 +26,16 @@ def accepted(box: Box, one: ImportRow) -> int:
 
 @pytest.fixture
 def upgraded() -> Box:
-    """A node that imported a car as 0.1.0 does. The car has left, and its mark is dropped."""
+    """A node that imported a car as 0.1.0 does. The car has left, and its tombstone is dropped."""
     stage = Stage()
     (box,) = stage.found("a")
     replica = box.node._shared.replica
     request = b"file digest!" + LINE.to_bytes(4)
     replica.mint(Enter("A1", 1, request, flags=FLAG_IMPORTED), box.now.wall_ms)
     stage.pass_ms(1_000)
-    mark = box.exit("A1", b"x" * 16)
-    replica.mint(Removal("A1", None, (mark,)), box.now.wall_ms)
-    assert not replica.state.stays.marks_of("A1")
+    tombstone = box.exit("A1", b"x" * 16)
+    replica.mint(Removal("A1", None, (tombstone,)), box.now.wall_ms)
+    assert not replica.state.stays.tombstones_of("A1")
     stage.pass_ms(1_000)
     return box
 

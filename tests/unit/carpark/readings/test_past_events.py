@@ -10,7 +10,7 @@ from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remo
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, Entry, ErrorCode, Exit, Failure, ImportResult
 from parkingd.protocol.replica import request_expiry
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from tests.support.scripted import Box, Stage
 
 STEP_MS = 30_000
@@ -84,8 +84,8 @@ def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     b.skew_ms = 0
     b.start()
     stage.pass_ms(5_000)
-    (mark,) = a.node.state.stays.marks_of("KA1")
-    assert physical_ms(mark[TIME]) > a.now.wall_ms + 3_000_000
+    (tombstone,) = a.node.state.stays.tombstones_of("KA1")
+    assert physical_ms(tombstone[TIME]) > a.now.wall_ms + 3_000_000
     asked_ms = stage.mono_ms
     stage.pass_ms(STEP_MS)
     came = a.ask(Track("KA1", 1, b"r" * 16, asked_ms=asked_ms), Entry).dot
@@ -205,21 +205,21 @@ def test_a_row_with_entry_and_exit_records_a_completed_stay(pair: tuple[Box, Box
 
 
 @pytest.mark.slow
-def test_an_entry_older_than_the_retained_exit_marks_is_skipped_with_a_warning(
+def test_an_entry_older_than_the_retained_tombstones_is_skipped_with_a_warning(
     stage: Stage, pair: tuple[Box, Box], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", STEP_MS)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", STEP_MS)
     a, _ = pair
     since_ms = a.now.wall_ms
     a.track("KA1")
     a.exit("KA1")
     stage.pass_ms(2 * STEP_MS)
-    assert not a.node.state.stays.mark_count
+    assert not a.node.state.stays.tombstone_count
     result = a.ask(ImportRows((entry("KB2", since_ms),)), ImportResult)
     assert (result.accepted, result.skipped, result.warnings) == (0, 1, ("too_old",))
 
 
-@pytest.mark.parametrize("founded_ahead_ms", [0, 10 * exit_marks.MARKS_MS])
+@pytest.mark.parametrize("founded_ahead_ms", [0, 10 * tombstone_collector.TOMBSTONE_RETENTION_MS])
 def test_an_old_exit_in_a_new_lot_keeps_its_entry_from_being_imported(
     stage: Stage, founded_ahead_ms: int
 ) -> None:
@@ -233,16 +233,18 @@ def test_an_old_exit_in_a_new_lot_keeps_its_entry_from_being_imported(
         stage.box("b", 2).start(knows=["a"])
         stage.box("c", 3).start(knows=["a"])
     stage.pass_ms(5_000)
-    since_ms = a.now.wall_ms - 2 * exit_marks.MARKS_MS
+    since_ms = a.now.wall_ms - 2 * tombstone_collector.TOMBSTONE_RETENTION_MS
     import_rows(a, ImportRow(1, "KA1", 1, None, b"l" * 16, since_ms + HOUR_MS))
     stage.pass_ms(5_000)
     assert import_rows(a, entry("KA1", since_ms)) == (0, 1)
-    assert a.node.state.stays.mark_count == (0 if founded_ahead_ms else 1)
+    assert a.node.state.stays.tombstone_count == (0 if founded_ahead_ms else 1)
 
 
 def test_a_new_lot_whose_time_is_not_confirmed_imports_an_entry_of_any_age(stage: Stage) -> None:
     (a,) = stage.found("a")
-    assert import_rows(a, entry("KA1", a.now.wall_ms - 100 * exit_marks.MARKS_MS)) == (1, 0)
+    assert import_rows(
+        a, entry("KA1", a.now.wall_ms - 100 * tombstone_collector.TOMBSTONE_RETENTION_MS)
+    ) == (1, 0)
 
 
 def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
@@ -268,8 +270,8 @@ def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
         assert [bool(a.shown(plate)) for plate in ("KA1", "KB2", "KC3")] == [True, False, False]
         a.skew_ms = 0
         stage.pass_ms(10_000)
-    (mark,) = a.node.state.stays.marks_of("KC3")
-    assert abs(physical_ms(mark[TIME]) - row_ms) <= 1
+    (tombstone,) = a.node.state.stays.tombstones_of("KC3")
+    assert abs(physical_ms(tombstone[TIME]) - row_ms) <= 1
 
 
 def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(stage: Stage) -> None:
@@ -281,8 +283,8 @@ def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(st
     stage.pass_ms(30_000)
     a.track("KA1")
     assert import_rows(a, ImportRow(1, "KA1", 1, None, b"1" * 16, row_ms)) == (1, 0)
-    (mark,) = a.node.state.stays.marks_of("KA1")
-    assert physical_ms(mark[TIME]) == row_ms
+    (tombstone,) = a.node.state.stays.tombstones_of("KA1")
+    assert physical_ms(tombstone[TIME]) == row_ms
     assert a.shown("KA1")
 
 

@@ -22,7 +22,7 @@ from parkingd.protocol.api.outcomes import (
     UnmatchedRow,
     VehicleRow,
 )
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.support.rows import ROW_ALIKE, ROW_DOT, ROW_GATE, ROW_NODE, ROW_PLATE
 from tests.support.scripted import Box, Stage
@@ -175,14 +175,14 @@ def test_an_exit_that_matched_is_not_listed() -> None:
 def test_the_list_is_the_same_after_a_restart_and_on_a_node_that_joins_later(
     request_id: bytes | None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Its mark has been collected by then, so the exit is listed from its request record."""
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    """Its tombstone has been collected by then, so the exit is listed from its request record."""
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     stage, a, b = pair()
     a.track("ABC12O")
     stage.pass_ms(1_000)
     leave_unmatched(b, "ABC120", request_id)
     stage.pass_ms(20_000)
-    assert a.node.state.stays.mark_count == 0
+    assert a.node.state.stays.tombstone_count == 0
     listed = unmatched(a)
     assert len(listed) == 1
     c = stage.box("c", 3).start(knows=["a", "b"])

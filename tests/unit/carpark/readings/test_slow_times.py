@@ -151,10 +151,10 @@ def test_a_repair_keeps_a_time_that_was_given_just_after_the_clock_was_corrected
     stage.pass_ms(500)
     b.submit(backdated(kind, given_ms))
     stays = b.node.state.stays
-    recorded = stays.stays_of("KA1"), stays.marks_of("KA1")
+    recorded = stays.stays_of("KA1"), stays.tombstones_of("KA1")
     stage.pass_ms(5_000)
     assert since_ms(b, "KB1") > given_ms + HOUR_MS
-    assert (stays.stays_of("KA1"), stays.marks_of("KA1")) == recorded != ((), ())
+    assert (stays.stays_of("KA1"), stays.tombstones_of("KA1")) == recorded != ((), ())
 
 
 @pytest.mark.parametrize("is_entry", [True, False])
@@ -190,8 +190,8 @@ def test_a_given_time_that_a_slow_clock_could_not_use_survives_a_restart() -> No
     b.skew_ms = 0
     stage.pass_ms(5_000)
     heal_and_sync(stage)
-    (mark,) = b.node.state.stays.marks_of("KA1")
-    assert physical_ms(time_of(mark)) == left_ms
+    (tombstone,) = b.node.state.stays.tombstones_of("KA1")
+    assert physical_ms(time_of(tombstone)) == left_ms
     assert a.shown("KA1")
 
 

@@ -49,7 +49,7 @@ def test_a_cycle_does_not_bring_back_a_stay_that_has_ended(
     assert stays_after_delivery(stage, boxes) == 0
 
 
-def test_a_cycle_is_found_in_the_stored_marks_after_a_restart() -> None:
+def test_a_cycle_is_found_in_the_stored_tombstones_after_a_restart() -> None:
     stage, boxes = play(CYCLES["three requests"])
     stage.auto_deliver = True
     stage.deliver_all()

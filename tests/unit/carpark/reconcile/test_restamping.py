@@ -9,7 +9,7 @@ import pytest
 from parkingd.carpark.readings.recording import LATE_MS
 from parkingd.core.cars.restamping import restamped_entry
 from parkingd.core.events import kinds
-from parkingd.core.events.records import CAUSES, SINCE, TIME, marked_at
+from parkingd.core.events.records import CAUSES, SINCE, TIME, tombstone_time
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import (
     Correct,
@@ -182,7 +182,7 @@ def with_an_exit_from_the_future(stage: Stage) -> tuple[Box, Box]:
     stage.pass_ms(20_000)
     b.exit("KB1")
     stage.heal()
-    while not a.node.state.stays.marks_of("KB1"):
+    while not a.node.state.stays.tombstones_of("KB1"):
         stage.pass_ms(100)
     stage.partition("b")
     stage.pass_ms(20_000)
@@ -263,11 +263,11 @@ def test_a_car_can_reenter_although_its_exit_is_dated_in_the_future() -> None:
     b.track("KB1")
     b.exit("KB1")
     stage.heal()
-    while not a.node.state.stays.marks_of("KB1"):
+    while not a.node.state.stays.tombstones_of("KB1"):
         stage.pass_ms(100)
     b.stop()  # Permanently, so it never restamps its events.
     assert not b.lines("redated")
-    assert a.node.state.stays.marks_of("KB1")
+    assert a.node.state.stays.tombstones_of("KB1")
     back = a.ask(Track("KB1", 1, None), Entry)
     assert back.time == wall_ms(stage)
     assert a.shown("KB1") == {back.dot}
@@ -305,8 +305,11 @@ def test_events_restamped_by_a_wrong_clock_are_restamped_back() -> None:
         a.skew_ms = skew_ms
         stage.pass_ms(8_000)
         assert since_ms(a, "KA1") == came_ms + skew_ms
-        (mark,) = a.node.state.stays.marks_of("KA2")
-        assert (physical_ms(mark[TIME]), mark[SINCE]) == (left_ms + skew_ms, came_ms + skew_ms)
+        (tombstone,) = a.node.state.stays.tombstones_of("KA2")
+        assert (physical_ms(tombstone[TIME]), tombstone[SINCE]) == (
+            left_ms + skew_ms,
+            came_ms + skew_ms,
+        )
 
 
 @pytest.mark.slow
@@ -349,15 +352,20 @@ def test_events_that_a_restored_disk_receives_from_members_keep_their_times() ->
 
 
 def test_a_removal_made_with_a_slow_clock_is_restamped() -> None:
-    """Otherwise its mark expires at once, and no longer hides a duplicate from another replica."""
+    """Otherwise its tombstone expires at once, and no longer hides a duplicate from another
+    replica."""
     stage = Stage()
     _, b = wrong_from_boot(stage, -TEN_YEARS_MS)
     b.track("KB1", REQUEST)
     b.ask(Remove("KB1", None, None), Change)
     b.skew_ms = 0
     stage.pass_ms(5_000)
-    marks = [mark for mark in b.node.state.stays.marks_of("KB1") if REQUEST in mark[CAUSES]]
-    assert abs(physical_ms(max(map(marked_at, marks))) - wall_ms(stage)) <= 5_000
+    tombstones = [
+        tombstone
+        for tombstone in b.node.state.stays.tombstones_of("KB1")
+        if REQUEST in tombstone[CAUSES]
+    ]
+    assert abs(physical_ms(max(map(tombstone_time, tombstones))) - wall_ms(stage)) <= 5_000
 
 
 def test_a_corrected_plate_follows_the_last_of_two_times_that_arrive_together() -> None:
@@ -614,7 +622,7 @@ def test_a_restart_after_the_repair_does_not_move_a_reported_time() -> None:
     b.stop()
     b.start()
     stage.pass_ms(15_000)
-    assert physical_ms(b.node.state.stays.latest_mark_time("KB1")) == left_ms
+    assert physical_ms(b.node.state.stays.latest_tombstone_time("KB1")) == left_ms
 
 
 @pytest.mark.slow

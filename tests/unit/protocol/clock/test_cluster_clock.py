@@ -129,7 +129,7 @@ def test_a_new_lone_node_expires_no_exit_by_its_own_clock() -> None:
     left = ImportRow(1, "KA1", 1, came_ms, b"l" * 16, came_ms + HOUR_MS)
     a.ask(ImportRows((left,)), ImportResult)
     stage.pass_ms(60_000)
-    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.tombstones_of("KA1")
     a.ask(ImportRows((ImportRow(1, "KA1", 1, came_ms, b"m" * 16),)), ImportResult)
     assert a.shown("KA1") == set()
 
@@ -145,7 +145,7 @@ def test_two_nodes_with_the_same_wrong_date_do_not_expire_exits_at_once() -> Non
         box.skew_ms = 10 * 365 * 24 * HOUR_MS
     stage.pass_ms(60_000)
     assert minted_ms(a, "KA1") > wall_ms(stage) + HOUR_MS
-    assert a.node.state.stays.marks_of("KB1")
+    assert a.node.state.stays.tombstones_of("KB1")
 
 
 def test_a_lone_node_trusts_its_clock_after_a_day_without_a_jump() -> None:
@@ -194,7 +194,7 @@ def test_no_exit_expires_while_two_clocks_disagree() -> None:
     stage.pass_ms(5_000)
     assert clock_warnings(b) == {"b": -a.skew_ms // 1000}
     for box in (a, b):
-        assert box.node.state.stays.marks_of("KA1")
+        assert box.node.state.stays.tombstones_of("KA1")
 
 
 def test_a_new_node_with_a_wrong_date_expires_no_exit_of_the_lot_that_it_joins() -> None:
@@ -214,11 +214,11 @@ def test_a_new_node_with_a_wrong_date_expires_no_exit_of_the_lot_that_it_joins()
     stage.partition("b")
     stage.pass_ms(30_000)
     for box in (a, b):
-        assert box.node.state.stays.marks_of("KA1")
+        assert box.node.state.stays.tombstones_of("KA1")
 
 
 def test_a_recent_exit_does_not_expire_when_a_slow_clock_is_corrected() -> None:
-    """Its mark must still close a duplicate of the same request from another node."""
+    """Its tombstone must still close a duplicate of the same request from another node."""
     stage = Stage()
     boxes = [stage.box("a", 0xA), stage.box("b", 0xB)]
     for box in boxes:
@@ -231,9 +231,9 @@ def test_a_recent_exit_does_not_expire_when_a_slow_clock_is_corrected() -> None:
     for box in boxes:
         box.skew_ms = 0
     stage.pass_ms(30_000)
-    (mark,) = a.node.state.stays.marks_of("KA1")
-    assert abs(physical_ms(mark[TIME]) - wall_ms(stage)) < 60_000
-    assert mark[CAUSES] == (b"r" * 16,)
+    (tombstone,) = a.node.state.stays.tombstones_of("KA1")
+    assert abs(physical_ms(tombstone[TIME]) - wall_ms(stage)) < 60_000
+    assert tombstone[CAUSES] == (b"r" * 16,)
 
 
 def test_an_event_from_the_future_does_not_advance_the_local_clock() -> None:
@@ -301,7 +301,9 @@ def test_an_import_does_not_revive_a_car_whose_exit_was_stamped_by_a_slow_clock(
     exited = behind.exit("KA1")
     import_row(behind, left=left)
     assert behind.shown("KA1") == set()
-    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
+    assert [dot_of(tombstone) for tombstone in behind.node.state.stays.tombstones_of("KA1")] == [
+        exited
+    ]
 
 
 def test_an_imported_exit_older_than_the_last_exit_is_skipped(behind: Box) -> None:
@@ -312,7 +314,9 @@ def test_an_imported_exit_older_than_the_last_exit_is_skipped(behind: Box) -> No
     behind.skew_ms = -365 * 24 * HOUR_MS
     behind.stage.pass_ms(1_000)
     import_row(behind, left=True)
-    assert [dot_of(mark) for mark in behind.node.state.stays.marks_of("KA1")] == [exited]
+    assert [dot_of(tombstone) for tombstone in behind.node.state.stays.tombstones_of("KA1")] == [
+        exited
+    ]
 
 
 @pytest.mark.parametrize("left", [False, True])
@@ -325,7 +329,7 @@ def test_an_imported_row_gets_its_own_time_when_a_slow_clock_is_corrected(
     behind.skew_ms = 0
     behind.stage.pass_ms(5_000)
     stays = behind.node.state.stays
-    (record,) = stays.marks_of("KA1") if left else stays.visible("KA1")
+    (record,) = stays.tombstones_of("KA1") if left else stays.visible("KA1")
     assert abs(physical_ms(record[TIME]) - imported_ms - left * HOUR_MS) < 10_000
 
 

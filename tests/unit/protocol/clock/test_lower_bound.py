@@ -21,4 +21,4 @@ def test_a_clock_that_is_years_ahead_at_each_boot_expires_no_exit() -> None:
         a.start()
         stage.pass_ms(5_000)
         a.track(plate)
-    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.tombstones_of("KA1")

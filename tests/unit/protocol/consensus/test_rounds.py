@@ -143,7 +143,7 @@ def test_erasing_a_plate_does_not_change_the_head_of_the_log() -> None:
     assert inside(a) == inside(d) == 2
     heads = {box.node._shared.replica.agreed_head for box in (a, b, d)}
     assert len(heads) == 1
-    assert all("KA1" not in str(box.node.state.stays.marks_of("KA1")) for box in (a, b, d))
+    assert all("KA1" not in str(box.node.state.stays.tombstones_of("KA1")) for box in (a, b, d))
 
 
 def test_a_short_etcd_outage_fails_no_request() -> None:

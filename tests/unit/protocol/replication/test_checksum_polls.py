@@ -108,9 +108,11 @@ def damage(box: Box, how: str) -> None:
             stays.discard(stay)
             return
         case "ghost of a car that left":
-            (mark,) = stays.marks_of("KG1")
-            stays.discard(mark)
-            stays.add_stay((mark[SEQ] - 1, mark[ORIGIN], mark[TIME] - 1, "KG1", 1, None, None))
+            (tombstone,) = stays.tombstones_of("KG1")
+            stays.discard(tombstone)
+            stays.add_stay(
+                (tombstone[SEQ] - 1, tombstone[ORIGIN], tombstone[TIME] - 1, "KG1", 1, None, None)
+            )
             return
         case "another plate":
             changed = (*stay[:PLATE], "KX1", *stay[GATE:])
@@ -174,7 +176,8 @@ def test_a_repair_survives_a_restart(how: str) -> None:
 
 @pytest.mark.slow
 def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -> None:
-    """The sender has not received a removal, and a removal leaves no mark that hides the stay."""
+    """The sender has not received a removal, and a removal leaves no tombstone that hides the
+    stay."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     parts = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
     stage.holds = parts

@@ -1,4 +1,4 @@
-"""A member is away for longer than marks are kept: nothing grows, and no car comes back."""
+"""A member is away for longer than tombstones are kept: nothing grows, and no car comes back."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replica.absences import absences
 from parkingd.protocol.replica.saved_values import META_ABSENCES
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.support.scripted import Box, Stage
 
-MARKS_MAX = 10
+TOMBSTONES_MAX = 10
 EVENTS_MAX = 8
 RETRIED = b"r" * 16
 
@@ -40,9 +40,9 @@ class Lot:
         self.a.exit(plate)
 
     def pass_a_month(self) -> None:
-        """New cars come and leave, and their marks expire."""
+        """New cars come and leave, and their tombstones expire."""
         self.pass_days(2)
-        for _ in range(2 * MARKS_MAX):
+        for _ in range(2 * TOMBSTONES_MAX):
             self.visit(f"V{next(self._numbers)}")
         self.pass_days(31)
 
@@ -57,7 +57,7 @@ class Lot:
 
 @pytest.fixture(autouse=True)
 def small_cap(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(exit_marks, "ABSENT_MARKS_MAX", MARKS_MAX)
+    monkeypatch.setattr(tombstone_collector, "ABSENT_TOMBSTONES_MAX", TOMBSTONES_MAX)
 
 
 def restart(box: Box) -> None:
@@ -65,23 +65,25 @@ def restart(box: Box) -> None:
     box.start(knows=["b"])
 
 
-def test_marks_and_log_stay_at_their_caps_also_if_the_waiting_node_restarts() -> None:
+def test_tombstones_and_log_stay_at_their_caps_also_if_the_waiting_node_restarts() -> None:
     lot = Lot()
     for _ in range(3):
         lot.pass_a_month()
         stays = lot.a.node.state.stays
-        assert stays.mark_count == sum(map(len, stays.mark_order.values())) == MARKS_MAX
+        assert (
+            stays.tombstone_count == sum(map(len, stays.tombstone_order.values())) == TOMBSTONES_MAX
+        )
         assert lot.a.node._shared.replica.log.count == EVENTS_MAX
         restart(lot.a)
 
 
-def test_no_mark_is_dropped_before_it_has_expired() -> None:
+def test_no_tombstone_is_dropped_before_it_has_expired() -> None:
     lot = Lot()
     lot.pass_days(40)
-    for number in range(2 * MARKS_MAX):
+    for number in range(2 * TOMBSTONES_MAX):
         lot.visit(f"V{number}")
     lot.pass_days(29)
-    assert lot.a.node.state.stays.mark_count == 2 * MARKS_MAX
+    assert lot.a.node.state.stays.tombstone_count == 2 * TOMBSTONES_MAX
 
 
 def test_a_member_that_returns_within_a_day_needs_no_snapshot() -> None:
@@ -122,14 +124,14 @@ def test_a_car_whose_entry_is_with_the_absent_member_stays_out(end: str, visits:
         lot.pass_days(1)
         lot.visit("KA1")
     lot.pass_days(1)
-    assert len(lot.a.node.state.stays.marks_of("KA1")) <= 2
+    assert len(lot.a.node.state.stays.tombstones_of("KA1")) <= 2
     lot.pass_a_month()
-    assert lot.a.node.state.stays.mark_count == MARKS_MAX
+    assert lot.a.node.state.stays.tombstone_count == TOMBSTONES_MAX
     assert lot.reunite() == set()
-    assert not lot.a.node.state.stays.mark_count
+    assert not lot.a.node.state.stays.tombstone_count
 
 
-def test_a_second_absent_member_pins_marks_until_its_entries_have_arrived() -> None:
+def test_a_second_absent_member_pins_tombstones_until_its_entries_have_arrived() -> None:
     lot = Lot("c")
     stage, (a, b, c) = lot.stage, lot.boxes
     b.kill()
@@ -138,7 +140,7 @@ def test_a_second_absent_member_pins_marks_until_its_entries_have_arrived() -> N
     entry = c.track("KA1", RETRIED)
     a.track("KA1", RETRIED)
     a.exit("KA1")
-    for number in range(MARKS_MAX):
+    for number in range(TOMBSTONES_MAX):
         a.exit(f"U{number}")
     lot.pass_a_month()
     stage.holds = (PullReply, Delta)
@@ -149,10 +151,10 @@ def test_a_second_absent_member_pins_marks_until_its_entries_have_arrived() -> N
     stage.release()
     lot.boxes.remove(b)
     assert lot.reunite() == set()
-    assert not a.node.state.stays.marks_of("KA1")
+    assert not a.node.state.stays.tombstones_of("KA1")
 
 
-def test_nodes_converge_if_a_dropped_mark_would_have_ended_a_stay_with_a_missed_exit() -> None:
+def test_nodes_converge_if_a_dropped_tombstone_would_have_ended_a_stay_with_a_missed_exit() -> None:
     lot = Lot("c")
     lot.b.track("KA1")
     lot.pass_days(5)
@@ -176,10 +178,10 @@ def test_an_unreadable_value_holds_no_absence(value: bytes) -> None:
     assert absences({META_ABSENCES: value}) == {}
 
 
-def test_the_marks_of_an_exit_loop_do_not_wait_for_an_absent_member() -> None:
+def test_the_tombstones_of_an_exit_loop_do_not_wait_for_an_absent_member() -> None:
     lot = Lot()
     lot.pass_days(2)
-    for _ in range(2 * MARKS_MAX):
+    for _ in range(2 * TOMBSTONES_MAX):
         lot.a.exit("NO_PLATE")
     lot.pass_days(31)
-    assert lot.a.node.state.stays.mark_count == MARKS_MAX
+    assert lot.a.node.state.stays.tombstone_count == TOMBSTONES_MAX

@@ -9,7 +9,7 @@ import pytest
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.outcomes import Entry, ErrorCode, Failure
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.replication.snapshots import REPEAT_MS
 from parkingd.protocol.wire.messages import (
     Pull,
@@ -77,15 +77,15 @@ def test_the_senders_context_has_the_joiners_join_before_it_freezes() -> None:
 
 
 def test_the_highest_hybrid_time_travels_in_the_header(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A node with a fast clock minted the exit, and its mark is collected: no record has its
+    """A node with a fast clock minted the exit, and its tombstone is collected: no record has its
     time."""
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 1_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     stage = Stage()
     a, b = stage.found("a", "b")
     b.skew_ms = 4_000
     b.exit("KA1")
     stage.pass_ms(8_000)
-    assert a.node.state.stays.mark_count == 0
+    assert a.node.state.stays.tombstone_count == 0
     high = a.node.state.clock.last
     c = stage.box("c", 3)
     c.skew_ms = -4_000

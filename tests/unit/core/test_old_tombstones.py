@@ -1,15 +1,15 @@
 """Out-of-order events and tombstone collection: the shortest traces that break a weaker rule.
 
 Each trace was found by exhaustive exploration of a model; operations are numbered as they happen:
-E0@A is an entry at A, X1@B an exit at B. The simulator rarely reaches them, because marks mask the
-errors, so each is written down here.
+E0@A is an entry at A, X1@B an exit at B. The simulator rarely reaches them, because tombstones mask
+the errors, so each is written down here.
 """
 
 from __future__ import annotations
 
 import pytest
 
-from parkingd.core.cars.mark_collection import hidden_by
+from parkingd.core.cars.old_tombstones import hidden_by
 from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
 from parkingd.core.events.kinds import MATCHED_EXACT, Enter, Event, Exit, Removal
 from parkingd.core.events.records import Record
@@ -52,7 +52,7 @@ def test_the_covers_of_an_early_event_still_count() -> None:
     assert b.state.checksum() == a.state.checksum()
 
 
-def test_every_exit_leaves_a_mark_even_if_it_covered_a_stay() -> None:
+def test_every_exit_leaves_a_tombstone_even_if_it_covered_a_stay() -> None:
     """E0@A; E1@B; X2@A covers 0; A gets 1."""
     a, b = sites(2)
     a.enter()
@@ -65,15 +65,15 @@ def test_every_exit_leaves_a_mark_even_if_it_covered_a_stay() -> None:
 # --- collection --------------------------------------------------------------------------------
 
 
-def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
+def test_a_tombstone_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
     """E0@A; X1@B; A, C get 1; A must not drop 1 before a removal of 0 has reached all replicas."""
     a, b, c = sites(3)
     zero, one = a.enter(), b.exit()
     a.take(one)
     c.take(one)
     assert a.learn_vectors(b, c).collect() == 0
-    (mark,) = a.state.stays.marks_of("P")
-    assert hidden_by(a.state.stays, mark) == {"P": [dot(zero)]}
+    (tombstone,) = a.state.stays.tombstones_of("P")
+    assert hidden_by(a.state.stays, tombstone) == {"P": [dot(zero)]}
     removal = a.mint(Removal("P", None, (dot(zero),)))
     assert a.collect() == 1
     assert kept(a) == []
@@ -81,30 +81,31 @@ def test_a_mark_that_hides_a_stay_is_kept_until_that_stay_is_closed() -> None:
     assert b.shown() == a.shown() == set()
 
 
-def test_a_mark_also_hides_a_stay_of_a_closed_cause_on_another_plate() -> None:
+def test_a_tombstone_also_hides_a_stay_of_a_closed_cause_on_another_plate() -> None:
     a, b = sites(2)
     zero = a.enter("P", cause=b"c" * 16)
     b.take(zero)
     corrected = a.correct("P", "Q")
     b.exit("P")
     a.take(*b.log.values())
-    (mark,) = a.state.stays.marks_of("P")
-    assert hidden_by(a.state.stays, mark) == {"Q": [dot(corrected)]}
+    (tombstone,) = a.state.stays.tombstones_of("P")
+    assert hidden_by(a.state.stays, tombstone) == {"Q": [dot(corrected)]}
 
 
-def test_an_exit_replaces_the_mark_that_it_covers_and_can_be_collected() -> None:
+def test_an_exit_replaces_the_tombstone_that_it_covers_and_can_be_collected() -> None:
     a, b = sites(2)
     a.exit()
     a.exit()
     b.take(*a.log.values())
     for site in (a, b):
-        assert site.state.stays.mark_count == 1
+        assert site.state.stays.tombstone_count == 1
         assert site.learn_vectors(a, b).learn_vectors(a, b).collect() == 1
-        assert site.state.stays.mark_count == 0
+        assert site.state.stays.tombstone_count == 0
 
 
-def test_a_mark_is_collected_only_when_it_is_durable_on_every_replica() -> None:
-    """Collection must use durable vectors, because a crash loses a mark that is only in memory."""
+def test_a_tombstone_is_collected_only_when_it_is_durable_on_every_replica() -> None:
+    """Collection must use durable vectors, because a crash loses a tombstone that is only in
+    memory."""
     a, b, c = sites(3)
     before = dict(c.state.context.vector)
     one = b.exit()
@@ -132,7 +133,7 @@ def test_a_silent_replica_stays_in_the_roster() -> None:
     assert a.shown() == set()
 
 
-def test_a_replica_named_in_any_vector_heard_must_have_seen_the_mark() -> None:
+def test_a_replica_named_in_any_vector_heard_must_have_seen_the_tombstone() -> None:
     """C joined at B, and A has seen it only in B's vector: E0@C; X1@A; B gets 1."""
     a, b = sites(2)
     c = Site(3, a.clock)

@@ -1,4 +1,4 @@
-"""Thinning and garbage collection of exit marks."""
+"""Thinning and garbage collection of tombstones."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import pytest
 from parkingd.protocol.api.commands import Correct, ForgetMember, RecordExit, Track
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.api.settings import DAY_MS
-from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.support.scripted import Box, Stage
 
@@ -17,17 +17,17 @@ OTHER = b"s" * 16
 
 @pytest.fixture
 def stage(monkeypatch: pytest.MonkeyPatch) -> Stage:
-    monkeypatch.setattr(exit_marks, "THIN_MS", 10_000)
+    monkeypatch.setattr(tombstone_collector, "THIN_MS", 10_000)
     return Stage()
 
 
 def is_thin(box: Box, plate: str) -> bool:
-    (mark,) = box.node.state.stays.marks_of(plate)
-    _, _, _, _, _, request, causes, _, _ = mark
+    (tombstone,) = box.node.state.stays.tombstones_of(plate)
+    _, _, _, _, _, request, causes, _, _ = tombstone
     return (request, causes) == (None, ())
 
 
-def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
+def test_a_tombstone_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
     stage: Stage,
 ) -> None:
     a, b = stage.found("a", "b")
@@ -41,14 +41,14 @@ def test_a_mark_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
     a.track("KB2")
     a.kill()
     a.start(knows=["b"])
-    assert is_thin(a, "KA1"), "the next commit has saved the thinned mark"
+    assert is_thin(a, "KA1"), "the next commit has saved the thinned tombstone"
     b.ask(Track("KA1", 1, None, came_ms), Entry)
     stage.pass_ms(1_000)
     assert not a.shown("KA1")
     assert not b.shown("KA1")
 
 
-def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage) -> None:
+def test_a_tombstone_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage) -> None:
     a, b = stage.found("a", "b")
     stage.partition("b")
     a.exit("KA1", REQUEST)
@@ -60,7 +60,7 @@ def test_a_mark_is_not_thinned_before_a_member_that_is_away_has_it(stage: Stage)
     assert is_thin(b, "KA1")
 
 
-def test_a_stay_that_a_mark_hides_only_by_request_id_does_not_reappear(stage: Stage) -> None:
+def test_a_stay_that_a_tombstone_hides_only_by_request_id_does_not_reappear(stage: Stage) -> None:
     """The request was retried on a node that had received neither the entry nor the exit."""
     a, b = stage.found("a", "b")
     stage.partition("b")
@@ -78,11 +78,12 @@ def test_a_stay_that_a_mark_hides_only_by_request_id_does_not_reappear(stage: St
         assert not box.node.state.stays.stays_of("KA1")
 
 
-def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
+def test_a_tombstone_waits_for_the_entries_of_a_member_that_was_away(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The member has the mark on disk, but the events that it recorded meanwhile are in transit."""
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    """The member has the tombstone on disk, but the events that it recorded meanwhile are in
+    transit."""
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 10_000)
     a, b = stage.found("a", "b")
     stage.partition("b")
     entry = b.track("KA1")
@@ -98,31 +99,31 @@ def test_a_mark_waits_for_the_entries_of_a_member_that_was_away(
     stage.pass_ms(20_000)
     for box in (a, b):
         assert not box.shown("KA1")
-        assert not box.node.state.stays.marks_of("KA1"), "nothing is waited for any more"
+        assert not box.node.state.stays.tombstones_of("KA1"), "nothing is waited for any more"
 
 
 @pytest.mark.parametrize("late", ["a", "b"])
 @pytest.mark.parametrize("corrector", ["a", "b"])
 @pytest.mark.parametrize("delay_ms", [0, 60_000])
-def test_replicas_converge_if_a_correction_meets_a_mark_that_only_one_has_dropped(
+def test_replicas_converge_if_a_correction_meets_a_tombstone_that_only_one_has_dropped(
     stage: Stage, monkeypatch: pytest.MonkeyPatch, late: str, corrector: str, delay_ms: int
 ) -> None:
-    """The corrected stay keeps its time, so only the node that still has the mark hides it."""
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    """The corrected stay keeps its time, so only the node that still has the tombstone hides it."""
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 10_000)
     a, b = stage.found("a", "b")
     boxes = {"a": a, "b": b}
     a.track("KA7")
     stage.pass_ms(1_000)
     a.exit("KA1")
-    tick = exit_marks.ExitMarks.tick
+    tick = tombstone_collector.TombstoneCollector.tick
 
     def tick_unless_late(self, now):
         return 0 if self._shared.replica_id == boxes[late].replica else tick(self, now)
 
     with monkeypatch.context() as patch:
-        patch.setattr(exit_marks.ExitMarks, "tick", tick_unless_late)
+        patch.setattr(tombstone_collector.TombstoneCollector, "tick", tick_unless_late)
         stage.pass_ms(20_000)
-        assert [it for it in boxes if boxes[it].node.state.stays.marks_of("KA1")] == [late]
+        assert [it for it in boxes if boxes[it].node.state.stays.tombstones_of("KA1")] == [late]
         boxes[corrector].ask(Correct("KA7", "KA1", None), Change)
         stage.pass_ms(delay_ms)
     stage.pass_ms(30_000)
@@ -142,10 +143,10 @@ def restart_with_a_new_id(stage: Stage, box: Box) -> None:
 
 
 @pytest.mark.slow
-def test_a_mark_waits_for_an_absent_member_also_when_its_node_has_a_new_id(
+def test_a_tombstone_waits_for_an_absent_member_also_when_its_node_has_a_new_id(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 10_000)
     a, b = stage.found("a", "b")
     stage.partition("b")
     b.track("KA1")
@@ -158,13 +159,13 @@ def test_a_mark_waits_for_an_absent_member_also_when_its_node_has_a_new_id(
     stage.pass_ms(40_000)
     for box in (a, b):
         assert not box.shown("KA1")
-        assert not box.node.state.stays.marks_of("KA1")
+        assert not box.node.state.stays.tombstones_of("KA1")
 
 
-def test_a_mark_waits_for_the_entries_that_a_member_recorded_under_its_old_id(
+def test_a_tombstone_waits_for_the_entries_that_a_member_recorded_under_its_old_id(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 10_000)
     a, b = stage.found("a", "b")
     stage.partition("b")
     entry = b.track("KA1")
@@ -179,27 +180,27 @@ def test_a_mark_waits_for_the_entries_that_a_member_recorded_under_its_old_id(
             target.receive_events(source, *((source.replica, seq) for seq in seqs))
         stage.pass_ms(1_000)
     assert not a.node.state.context.contains(*entry)
-    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.tombstones_of("KA1")
 
 
-def test_a_mark_behind_events_that_were_lost_with_a_disk_is_dropped(
+def test_a_tombstone_behind_events_that_were_lost_with_a_disk_is_dropped(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """No version vector ever covers that mark."""
-    monkeypatch.setattr(exit_marks, "MARKS_MS", 10_000)
+    """No version vector ever covers that tombstone."""
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 10_000)
     a, b = stage.found("a", "b")
     stage.partition("b")
     b.track("KA2")
     a.receive_events(b, b.exit("KA1"))
     b.kill()
     stage.pass_ms(20_000)
-    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.tombstones_of("KA1")
     a.ask(ForgetMember("b"), Change)
     stage.pass_ms(5_000)
-    assert not a.node.state.stays.marks_of("KA1")
+    assert not a.node.state.stays.tombstones_of("KA1")
 
 
-def test_excess_marks_are_dropped_oldest_first_whichever_node_made_them(
+def test_excess_tombstones_are_dropped_oldest_first_whichever_node_made_them(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     a, b = stage.found("a", "b")
@@ -207,7 +208,7 @@ def test_excess_marks_are_dropped_oldest_first_whichever_node_made_them(
         for box in (b, a):
             box.exit(f"K{box.name.upper()}{number}")
             stage.pass_ms(100)
-    monkeypatch.setattr(exit_marks, "MARKS_MAX", 2)
+    monkeypatch.setattr(tombstone_collector, "TOMBSTONES_MAX", 2)
     stage.pass_ms(3_000)
     for box in (a, b):
         assert sorted(box.node.state.stays.plates()) == ["KA2", "KB2"]
@@ -230,7 +231,7 @@ def run_with_a_clock_years_ahead(stage, hours):
 @pytest.mark.slow
 def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_restart(stage):
     a = run_with_a_clock_years_ahead(stage, hours=0)
-    assert a.node.state.stays.marks_of("KA1")
+    assert a.node.state.stays.tombstones_of("KA1")
     assert a.node.state.stays.request_effect(REQUEST)
     assert max(batch.journal_before or 0 for batch in a.batches) < a.lines()[0].at_ms
 
@@ -238,12 +239,14 @@ def test_a_wrong_clock_does_not_confirm_itself_by_what_it_recorded_before_a_rest
 @pytest.mark.slow
 def test_a_lane_that_is_off_each_night_trusts_its_clock_after_a_day_of_running(stage):
     a = run_with_a_clock_years_ahead(stage, hours=9)
-    assert not a.node.state.stays.marks_of("KA1")
+    assert not a.node.state.stays.tombstones_of("KA1")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("restarts", [False, True])
-def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_over(stage, restarts):
+def test_new_disks_whose_clocks_are_years_ahead_keep_the_tombstones_that_they_take_over(
+    stage, restarts
+):
     (a,) = stage.found("a")
     a.exit("KA1", REQUEST)
     a.start()  # From here on the exit keeps its time, whatever other clocks show.
@@ -257,5 +260,5 @@ def test_new_disks_whose_clocks_are_years_ahead_keep_the_marks_that_they_take_ov
     stage.heal()
     stage.pass_ms(70_000)
     for box in new:
-        assert box.node.state.stays.marks_of("KA1")
+        assert box.node.state.stays.tombstones_of("KA1")
         assert box.node.state.stays.request_effect(REQUEST)
