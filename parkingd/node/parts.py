@@ -52,13 +52,13 @@ from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.history.past_exchange.exchange import PastExchange
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
-from parkingd.protocol.replication.exit_marks import ExitMarks
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.roots import Roots
 from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 
 
 class Parts:
@@ -78,10 +78,10 @@ class Parts:
     snapshots: Snapshots
     damage_repair: DamageRepair
     decommissioning: Decommissioning
-    exit_marks: ExitMarks
+    tombstone_collector: TombstoneCollector
     restamping: Restamping
     late_readings: LateReadings
-    roots: Roots
+    checksum_polls: ChecksumPolls
     divergence: Divergence
     access: AccessControl
     past: PastExchange

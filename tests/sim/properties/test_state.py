@@ -10,7 +10,7 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.cars.mark_collection import hidden_by
+from parkingd.core.cars.old_tombstones import hidden_by
 from parkingd.core.events.kinds import Event
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
@@ -41,7 +41,7 @@ def test_the_view_is_a_function_of_the_set_of_events(
     for site in world.sites:
         assert_shows(site.state, list(site.log.values()))
     everything = [*world.events, *world.events[::3]]
-    roots = set()
+    checksums = set()
     for _ in range(3):
         rng.shuffle(everything)  # type: ignore[attr-defined]
         state = LotState()
@@ -50,8 +50,8 @@ def test_the_view_is_a_function_of_the_set_of_events(
         assert_shows(state, world.events)
         assert not state.stays.early
         assert not state.context.has_intervals()
-        roots.add(state.root())
-    assert len(roots) == 1
+        checksums.add(state.checksum())
+    assert len(checksums) == 1
 
 
 @given(acts, skews)
@@ -86,8 +86,10 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
             site.collect()
     for site in world.sites:
         stays = site.state.stays
-        marks = [mark for plate in stays.plates() for mark in stays.marks_of(plate)]
-        assert all(hidden_by(stays, mark) for mark in marks), (
+        tombstones = [
+            tombstone for plate in stays.plates() for tombstone in stays.tombstones_of(plate)
+        ]
+        assert all(hidden_by(stays, tombstone) for tombstone in tombstones), (
             "all sites have all events, so nothing is pending"
         )
         assert site.state.stays.stay_count <= sum(
@@ -117,13 +119,17 @@ def test_a_snapshot_joined_into_any_state_is_the_union_of_their_events(
             assert_shows(twin.state, list(union.values()))
             assert twin.state.context == context_of(union)
             assert not set(twin.state.stays.early) & set(union)
-            once = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
+            once = (twin.state.checksum(), dict(twin.state.stays.early), twin.state.context.parts())
             twin.join_snapshot(frozen)
-            again = (twin.state.root(), dict(twin.state.stays.early), twin.state.context.parts())
+            again = (
+                twin.state.checksum(),
+                dict(twin.state.stays.early),
+                twin.state.context.parts(),
+            )
             assert once == again
             back = replayed(source)
             back.join_snapshot(target.snapshot())
-            assert back.state.root() == twin.state.root()
+            assert back.state.checksum() == twin.state.checksum()
             assert set(back.state.stays.early) == set(twin.state.stays.early)
             for event in world.events:
                 twin.state.apply(event)

@@ -1,4 +1,4 @@
-"""Roots (state checksums): when they are compared, and how a corrupt replica is repaired."""
+"""State checksums: when they are compared, and how a corrupt replica is repaired."""
 
 from __future__ import annotations
 
@@ -48,14 +48,14 @@ def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
             reply = packet.message
             assert isinstance(reply, PullReply)
             if packet.source == "b" and b.node.state.context.has_intervals():
-                assert reply.root is None
+                assert reply.checksum is None
             stage.deliver(packet)
     assert b.shown("KA1") == c.shown("KA1") == {one}
     for box in (b, c):
         assert box.node.counters["divergences"] == 0
 
 
-def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> None:
+def test_a_digest_groups_the_nodes_by_their_checksum_and_names_the_silent_ones() -> None:
     stage = Stage()
     a, b, c = stage.found("a", "b", "c")
     a.track("KA1")
@@ -76,7 +76,7 @@ def test_a_digest_groups_the_nodes_by_their_root_and_names_the_silent_ones() -> 
     assert c.runs
 
 
-def test_a_node_ahead_of_its_disk_reports_no_root_rather_than_a_wrong_one() -> None:
+def test_a_node_ahead_of_its_disk_reports_no_checksum_rather_than_a_wrong_one() -> None:
     stage = Stage()
     a, b = stage.found("a", "b")
     b.commits = False
@@ -93,7 +93,7 @@ def test_a_node_ahead_of_its_disk_reports_no_root_rather_than_a_wrong_one() -> N
 
 DAMAGES = ("lost stay", "ghost of a car that left", "another plate", "another gate", "another time")
 REPAIRED_MS = 30_000
-"""The roots must differ for 10 s, in exchanges with members that are drawn at random."""
+"""The checksums must differ for 10 s, in exchanges with members that are drawn at random."""
 
 
 def damage(box: Box, how: str) -> None:
@@ -108,9 +108,11 @@ def damage(box: Box, how: str) -> None:
             stays.discard(stay)
             return
         case "ghost of a car that left":
-            (mark,) = stays.marks_of("KG1")
-            stays.discard(mark)
-            stays.add_stay((mark[SEQ] - 1, mark[ORIGIN], mark[TIME] - 1, "KG1", 1, None, None))
+            (tombstone,) = stays.tombstones_of("KG1")
+            stays.discard(tombstone)
+            stays.add_stay(
+                (tombstone[SEQ] - 1, tombstone[ORIGIN], tombstone[TIME] - 1, "KG1", 1, None, None)
+            )
             return
         case "another plate":
             changed = (*stay[:PLATE], "KX1", *stay[GATE:])
@@ -137,7 +139,7 @@ def damaged_one_of_three(how: str) -> tuple[Stage, Box, Box, Box]:
     c.exit("KG1")
     stage.pass_ms(3_000)
     damage(b, how)
-    assert b.node.state.root() != a.node.state.root()
+    assert b.node.state.checksum() != a.node.state.checksum()
     return stage, a, b, c
 
 
@@ -147,7 +149,7 @@ def test_a_corrupt_replica_raises_a_warning_and_is_repaired_from_the_majority(ho
     stage, a, b, c = damaged_one_of_three(how)
     stage.pass_ms(REPAIRED_MS)
     assert any(box.has_logged("replicas_differ") for box in (a, b, c))
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert [
         sorted(stay[PLATE] for stay in box.node.state.stays.all_visible()) for box in (a, b, c)
     ] == [["KA1", "KB1", "KC1"]] * 3
@@ -168,13 +170,14 @@ def test_a_repair_survives_a_restart(how: str) -> None:
     stage, a, b, _ = damaged_one_of_three(how)
     stage.pass_ms(REPAIRED_MS)
     b.start(knows=["a"])
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
     assert b.node.state.stays.stay_count == 3
 
 
 @pytest.mark.slow
 def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -> None:
-    """The sender has not received a removal, and a removal leaves no mark that hides the stay."""
+    """The sender has not received a removal, and a removal leaves no tombstone that hides the
+    stay."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     parts = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
     stage.holds = parts
@@ -195,7 +198,7 @@ def test_a_repair_does_not_resurrect_a_stay_that_was_closed_after_the_freeze() -
     assert b.shown("KC1") == {again}
     stage.release()
     stage.pass_ms(15_000)
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert a.shown("KB1") == set()
     assert a.shown("KC1") == {again}
 
@@ -210,9 +213,9 @@ def test_the_warning_is_also_cleared_on_the_nodes_that_detected_the_divergence()
             break
     assert is_alarmed(a)
     assert is_alarmed(c)
-    assert b.node.state.root() != a.node.state.root()
+    assert b.node.state.checksum() != a.node.state.checksum()
     stage.pass_ms(60_000)
-    assert b.node.state.root() == a.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum()
     assert not any(is_alarmed(box) for box in (a, b, c))
 
 
@@ -226,7 +229,7 @@ def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, dam
     stage.pass_ms(3_000)
     damage(stage.boxes[damaged], how)
     stage.pass_ms(20_000)
-    assert a.node.state.root() == b.node.state.root()
+    assert a.node.state.checksum() == b.node.state.checksum()
     assert len(a.shown("KA1")) == 1
     assert not is_alarmed(a)
     assert not is_alarmed(b)
@@ -234,7 +237,7 @@ def test_two_diverged_nodes_converge_and_keep_the_acknowledged_car(how: str, dam
 
 @pytest.mark.slow
 def test_a_node_that_holds_more_events_has_no_vote() -> None:
-    """Roots are comparable only at equal contexts."""
+    """Checksums are comparable only at equal contexts."""
     stage, a, b, c = damaged_one_of_three("lost stay")
     stage.holds = (RootQuery,)
     for _ in range(200):
@@ -256,5 +259,5 @@ def test_a_node_that_holds_more_events_has_no_vote() -> None:
     stage.auto_deliver = True
     stage.release()
     stage.pass_ms(20_000)
-    assert b.node.state.root() == a.node.state.root() == c.node.state.root()
+    assert b.node.state.checksum() == a.node.state.checksum() == c.node.state.checksum()
     assert other.runs
