@@ -1,30 +1,42 @@
 """The car park of the installation guide, on scripted nodes.
 
-It models what surrounds two nodes: cables, firewalls, keepalived, a camera with heartbeats, a
-relay, a broker, a mail server and an outside monitor. Each part works unless ``faults`` names it.
-The model never reads a warning, so a car meets only what is really broken.
+It models what surrounds two nodes: cables, firewalls, keepalived and a broker; two entrances and
+two exits, each with a relay and a camera with heartbeats; two recipients of mail, and two outside
+monitors. Each part works unless ``faults`` names it. The model never reads a warning, so a car
+meets only what is really broken.
+
+The fault of a relay or a camera strikes only the lane ``gate``. Any other strikes all such parts,
+unless it names one: ``disk of lane-1``, ``mail server of owner``.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import replace
+from typing import ClassVar
 
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.protocol.api import facts
 from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import Leave, SetRule
+from parkingd.protocol.api.commands import Leave, SetRule, Track
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault, Cause
 from parkingd.protocol.api.effects import Notify, Pulse
 from parkingd.protocol.api.facts import ApiPort, Content
 from parkingd.protocol.api.notify_commands import AddRecipient
+from tests.support.checkpoint import Checkpoint
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status
 from tests.unit.carpark.device_status.settings import apply
 
-SHARED, CAMERA_HOST = "10.0.0.100", "10.0.0.31"
+SHARED = "10.0.0.100"
+CAMERA_HOSTS = {f"gate-{gate}": f"10.0.0.3{gate}" for gate in (1, 2, 3, 4)}
 A, B = "lane-1", "lane-2"
 """The first one holds the shared address."""
+WAYS = ("in", "out", "in", "out")
+"""The directions of the gates, beginning with gate 1."""
+PEOPLE = ("attendant", "owner")
+MONITORS = ("monitor-1", "monitor-2")
 
 GATE = """
 [gates.{gate}]
@@ -35,29 +47,48 @@ barrier = {{ kind = "shelly", host = "10.0.0.2{gate}", input = "open-only" }}
 
 
 class CarPark:
-    def __init__(self, route: str = "shared", ways: tuple[str, ...] = ("in",)) -> None:
+    _checkpoints: ClassVar[dict[object, Checkpoint]] = {}
+
+    def __init__(
+        self, route: str = "shared", ways: tuple[str, ...] = WAYS, *, gate: int = 1
+    ) -> None:
         """``route``: cameras post to the ``shared`` address, the ``broker``, or ``both`` nodes."""
+        if type(self) is CarPark and Stage.uses_checkpoints:
+            if (route, ways) not in self._checkpoints:
+                self._set_up(route, ways)
+                self._checkpoints[route, ways] = Checkpoint(self)
+            self._checkpoints[route, ways].restore(self)
+        else:
+            self._set_up(route, ways)
+        self.gate = gate
+
+    def _set_up(self, route: str, ways: tuple[str, ...]) -> None:
         self.stage, self.route = Stage(), route
-        self.boxes = dict(zip((A, B), self.stage.found(A, B, gates=2), strict=True))
+        self.ways, self.gate = dict(enumerate(ways, 1)), 0
+        self.boxes = dict(zip((A, B), self.stage.found(A, B, gates=len(ways)), strict=True))
         self.faults: set[str] = set()
         self.holders: set[str] = set()
         self.has_heartbeats = True
         self.is_one_machine = False
-        self.mails: list[Notify] = []
-        self.mail_attempts = self.pings = self.pulses = 0
+        self.inboxes: dict[str, list[Notify]] = {name: [] for name in PEOPLE}
+        self.readers = PEOPLE
+        """The people whose mail the test reads. They must all get the same."""
+        self._attempts: Counter[str] = Counter()
+        self._opened: set[int] = set()
         self._second = 0
-        self.cameras = tuple(f"gate-{gate}" for gate, _ in enumerate(ways, 1))
+        self.cameras = tuple(f"gate-{gate}" for gate in self.ways)
         for box in self.boxes.values():
             box.on_order = self._execute
             box.observe(facts.DevicesConfigured(CAMERA, self.cameras))
         first, topic = self.boxes[A], ', topic = "plates"' if route == "broker" else ""
-        file = "".join(GATE.format(gate=n, way=way, topic=topic) for n, way in enumerate(ways, 1))
-        apply(first, file + ('[mqtt]\nbroker = "10.0.0.5"' if topic else ""))
+        self.file = "".join(GATE.format(gate=n, way=it, topic=topic) for n, it in self.ways.items())
+        apply(first, self.file + ('[mqtt]\nbroker = "10.0.0.5"' if topic else ""))
         if route == "shared":
             first.submit(SetRule("address", SHARED, None))
-        for name, kind in (("mail", "E-Mail"), ("monitor", HEARTBEAT)):
+        for name in (*PEOPLE, *MONITORS):
+            kind = "E-Mail" if name in PEOPLE else HEARTBEAT
             to = Recipient(
-                name=name, secret=f"passwords.{name}", kind=kind, warnings=name == "mail"
+                name=name, secret=f"passwords.{name}", kind=kind, warnings=name in PEOPLE
             )
             first.submit(AddRecipient(to, "SEALED"))
         self.wait(50)
@@ -69,6 +100,24 @@ class CarPark:
     @property
     def connected(self) -> list[Box]:
         return [it for it in self.running if not self._lacks("cable", it)]
+
+    @property
+    def mails(self) -> list[Notify]:
+        inboxes = [self.inboxes[it] for it in self.readers]
+        titles = {tuple(mail.title for mail in it) for it in inboxes}
+        assert len(titles) == 1, titles
+        return inboxes[-1]
+
+    @property
+    def mail_attempts(self) -> int:
+        (count,) = {self._attempts[it] for it in self.readers}
+        return count
+
+    @property
+    def pings(self) -> int:
+        """The heartbeats that each monitor has got."""
+        (count,) = {self._attempts[it] for it in MONITORS}
+        return count
 
     @property
     def text(self) -> str:
@@ -137,13 +186,27 @@ class CarPark:
         self.stage.mono_ms += (seconds - 120) * 1_000
         self.wait(120)
 
-    def car(self, plate: str = "", gate: int = 1, verb: str = "enter") -> bool:
-        """Send a car, and return whether the arm has opened for it."""
-        before, plate = self.pulses, plate or f"CAR{self._second**3}"
-        for box in self._post(f"gate-{gate}", Content.CAR):
-            box.submit(parse_command(verb, {"plate": plate, "gate": gate}))
+    def car(self, plate: str = "", gate: int = 0) -> bool:
+        """Send a car, by default to the lane ``gate``. Returns whether the arm has opened."""
+        return not self.stopped_lanes(gate or self.gate, plate=plate)
+
+    def stopped_lanes(self, *gates: int, plate: str = "") -> set[int]:
+        """Send a car to each of these gates, and return those whose arm stays down."""
+        self._opened.clear()
+        for gate in gates:
+            verb = "enter" if self.ways[gate] == "in" else "exit"
+            car = {"plate": plate or self._next_plate(gate), "gate": gate}
+            for box in self._post(f"gate-{gate}", Content.CAR):
+                box.submit(parse_command(verb, car))
         self.wait(6)
-        return self.pulses > before
+        return set(gates) - self._opened
+
+    def _next_plate(self, gate: int) -> str:
+        """A car that leaves is recorded as inside, because unmatched exits are a warning."""
+        plate = f"CAR{(self._second + 999 * gate) ** 3 % 10**9}"
+        for box in self.running if self.ways[gate] == "out" else ():
+            box.submit(Track(plate, 1, plate.encode().ljust(16)))
+        return plate
 
     def wait(self, seconds: int) -> None:
         for _ in range(seconds):
@@ -201,20 +264,21 @@ class CarPark:
 
     def _post(self, camera: str, content: Content) -> list[Box]:
         """Returns the nodes that accept the message."""
-        if "camera" in self.faults or f"camera {camera}" in self.faults:
+        faults = self.faults if camera == f"gate-{self.gate}" else ()
+        if "camera" in faults:
             return []
         hosts = [it.address.host for it in self.boxes.values()]
-        if "camera URL" in self.faults:
+        if "camera URL" in faults:
             hosts = hosts[:1]
         elif self.route == "shared":
             hosts = [SHARED]
         targets = {box: host for host in hosts if (box := self._at(host))}
         if self.route == "broker":
             targets = {box: "" for box in self.running if self._reaches(box, "broker")}
-        is_refused = "camera token" in self.faults
+        is_refused = "camera token" in faults
         result = {"cause": Cause.WRONG_TOKEN} if is_refused else {"content": content}
         for box, host in targets.items():
-            contact = facts.DeviceContact(CAMERA, camera, CAMERA_HOST, **result)
+            contact = facts.DeviceContact(CAMERA, camera, CAMERA_HOSTS[camera], **result)
             box.observe(contact._replace(target=host, is_direct=bool(host)))
         return [] if is_refused else list(targets)
 
@@ -224,29 +288,30 @@ class CarPark:
         )
 
     def _switch(self, box: Box, order) -> facts.BarrierAnswered:
-        fault = None
-        if not self._reaches(box, "relay") or f"relay {order.gate}" in self.faults:
+        fault, is_struck = None, order.gate == self.gate
+        if box not in self.connected or (is_struck and self._lacks("relay", box)):
             fault = BarrierFault.UNREACHABLE
-        elif "relay password" in self.faults:
+        elif is_struck and "relay password" in self.faults:
             fault = BarrierFault.UNAUTHORIZED
-        elif isinstance(order, Pulse) and "relay rights" in self.faults:
+        elif is_struck and isinstance(order, Pulse) and "relay rights" in self.faults:
             fault = BarrierFault.REJECTED
         elif isinstance(order, Pulse):
-            self.pulses += 1
+            self._opened.add(order.gate)
         return facts.BarrierAnswered(order.number, fault)
 
     def _send(self, box: Box, order: Notify) -> facts.Notified:
         if not self._reaches(box, "internet"):
             return facts.Notified(order.number, "no route")
-        if order.secret == "passwords.monitor":
-            self.pings += 1
+        name = order.secret.removeprefix("passwords.")
+        self._attempts[name] += 1
+        if name in MONITORS:
             return facts.Notified(order.number)
-        self.mail_attempts += 1
-        if "mail server" in self.faults:
+        faults = {it.removesuffix(f" of {name}") for it in self.faults}
+        if "mail server" in faults:
             return facts.Notified(order.number, "connection refused")
-        if "mail password" in self.faults:
+        if "mail password" in faults:
             return facts.Notified(order.number, "535", is_permanent=True)
-        self.mails.append(order)
-        if "one mailbox" in self.faults:
+        self.inboxes[name].append(order)
+        if "one mailbox" in faults:
             return facts.Notified(order.number, "550", is_permanent=True, is_partial=True)
         return facts.Notified(order.number)

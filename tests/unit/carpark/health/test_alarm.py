@@ -15,7 +15,7 @@ from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured, StorageSlow
 from parkingd.protocol.api.notify_commands import CheckRecipient
 from tests.unit.carpark.device_status.settings import apply
-from tests.unit.carpark.health.car_park import CAMERA_HOST, A, B, CarPark
+from tests.unit.carpark.health.car_park import CAMERA_HOSTS, PEOPLE, A, B, CarPark
 
 pytestmark = pytest.mark.slow
 
@@ -23,7 +23,7 @@ HOUR_S = 3_600
 
 
 def test_a_healthy_week_sends_nothing() -> None:
-    park, rng = CarPark(ways=("in", "out")), random.Random(1)
+    park, rng = CarPark(), random.Random(1)
 
     def read(plate: str) -> str:
         return rng.choices([plate, plate[:-1] + "X", "UNREADABLE"], [90, 5, 5])[0]
@@ -31,10 +31,10 @@ def test_a_healthy_week_sends_nothing() -> None:
     for day in range(7):
         pings, plates = park.pings, [f"D{day}N{rng.randrange(10**6)}" for _ in range(20)]
         park.do("set_mode", gate=1, mode="auto")
-        assert all(park.car(read(it)) for it in plates)
+        assert all(park.car(read(it), (1, 3)[day % 2]) for it in plates)
         park.running[day % 2].observe(StorageSlow(300))
         park.running[0].observe(
-            DeviceContact(CAMERA, "gate-1", CAMERA_HOST, None, Cause.BAD_REQUEST)
+            DeviceContact(CAMERA, "gate-1", CAMERA_HOSTS["gate-1"], None, Cause.BAD_REQUEST)
         )
         park.leap(4 * HOUR_S)
         park.running[day % 2].observe(StorageSlow(0))
@@ -44,7 +44,7 @@ def test_a_healthy_week_sends_nothing() -> None:
             assert not box.runs
             park.start(box)
             park.wait(20)
-        assert all(park.car(read(it), 2, "exit") for it in plates)
+        assert all(park.car(read(it), (4, 2)[day % 2]) for it in plates)
         park.leap(10 * HOUR_S)
         park.do("set_mode", gate=1, mode="closed", reason="night")
         park.leap(10 * HOUR_S)
@@ -54,23 +54,23 @@ def test_a_healthy_week_sends_nothing() -> None:
 
 
 def test_a_message_names_the_lane_the_time_and_the_remedy_and_its_end_gives_no_order() -> None:
-    park = CarPark()
+    park = CarPark(gate=3)
     park.boxes[A].submit(SetRule(TIME_ZONE, "Europe/Berlin CET-1CEST,M3.5.0,M10.5.0/3", None))
     park.fail("relay", f"power of {B}")
     park.wait(120)
     (mail,) = park.mails
-    assert mail.title == "No car gets through gate 1: its barrier does not open (and 1 more)"
+    assert mail.title == "No car gets through gate 3: its barrier does not open (and 1 more)"
     assert mail.paragraphs[0][1:] == (
-        "The barrier of gate 1 fails at lane-1, because it cannot be reached.",
+        "The barrier of gate 3 fails at lane-1, because it cannot be reached.",
         "Since 16:31 on 21 Sep.",
-        "For the relay of gate 1, check its power, its cable and its address. "
-        "`parkingd-ctl devices test 1` tries it again.",
+        "For the relay of gate 3, check its power, its cable and its address. "
+        "`parkingd-ctl devices test 3` tries it again.",
     )
     park.faults.clear()
     park.fail("relay")
     park.wait(60)
     assert park.mails[-1].paragraphs == (
-        ("Not repaired yet: No car gets through gate 1: its barrier does not open.",),
+        ("Not repaired yet: No car gets through gate 3: its barrier does not open.",),
         ("Resolved: lane-2 is back.",),
     )
 
@@ -82,7 +82,7 @@ def test_the_date_of_a_message_is_that_of_the_calendar() -> None:
 
 
 def test_only_a_critical_warning_is_repeated_each_day_also_across_a_restart() -> None:
-    park = CarPark()
+    park = CarPark(gate=2)
     park.fail("relay", f"keepalived of {B}")
     park.wait(150)
     first, before = park.mails[0], len(park.mails)
@@ -90,16 +90,16 @@ def test_only_a_critical_warning_is_repeated_each_day_also_across_a_restart() ->
     for hours, reminders in ((23, 0), (2, 1), (20, 1), (5, 2)):
         park.leap(hours * HOUR_S)
         assert len(park.mails) == before + reminders
-    assert park.titles[-1] == "reminder: No car gets through gate 1: its barrier does not open"
+    assert park.titles[-1] == "reminder: No car gets through gate 2: its barrier does not open"
     assert park.mails[-1].paragraphs[0][-2:] == first.paragraphs[0][-2:]
 
 
 def test_a_camera_that_dies_while_all_nodes_are_stopped_is_missed() -> None:
-    park = CarPark()
+    park = CarPark(gate=4)
     park.fail("camera")
     park.restart(*park.running)
     park.wait(320)
-    assert park.titles == ["No car gets through gate 1: no plate arrives from its camera"]
+    assert park.titles == ["No car gets through gate 4: no plate arrives from its camera"]
 
 
 def test_a_camera_that_goes_on_without_heartbeats_is_no_longer_missed() -> None:
@@ -108,17 +108,17 @@ def test_a_camera_that_goes_on_without_heartbeats_is_no_longer_missed() -> None:
     park.restart(*park.running)
     for _ in range(2):
         park.wait(60)
-        assert park.car()
+        assert not park.stopped_lanes(*park.ways)
     park.restart(*park.running)
     park.wait(120)
     assert park.codes == set()
 
 
 def test_neither_a_quiet_night_nor_a_restart_ends_a_refusal() -> None:
-    park = CarPark()
+    park = CarPark(gate=2)
     park.has_heartbeats = False
     for _ in range(2):
-        assert park.car()
+        assert not park.stopped_lanes(*park.ways)
         park.wait(40)
     park.fail("camera token")
     assert not park.car()
@@ -130,12 +130,12 @@ def test_neither_a_quiet_night_nor_a_restart_ends_a_refusal() -> None:
     park.repair()
     assert park.car()
     park.wait(40)
-    assert park.titles[1:] == ["resolved: gate 1 works again"]
+    assert park.titles[1:] == ["resolved: gate 2 works again"]
 
 
 def test_a_mistyped_test_from_another_computer_stops_no_lane() -> None:
     park = CarPark()
-    park.boxes[B].observe(DeviceContact(CAMERA, "gate-1", "10.0.0.77", cause=Cause.WRONG_TOKEN))
+    park.boxes[B].observe(DeviceContact(CAMERA, "gate-3", "10.0.0.77", cause=Cause.WRONG_TOKEN))
     assert park.codes == {"camera_refused"}
 
 
@@ -210,12 +210,14 @@ def test_a_permanent_refusal_is_tried_again_only_for_other_news_or_a_test() -> N
     park.wait(150)
     pings = park.pings
     park.wait(300)
-    assert (park.mail_attempts, park.pings) == (2, pings)
+    # Each node tries once for the fault, and once for the failure of the other recipient.
+    assert (park.mail_attempts, park.pings) == (4, pings)
     park.fail(f"relay of {B}")
     park.wait(200)
-    assert park.mail_attempts == 4
+    assert park.mail_attempts == 6
     park.faults.remove("mail password")
-    park.boxes[B].submit(CheckRecipient("mail"))
+    for name in PEOPLE:
+        park.boxes[B].submit(CheckRecipient(name))
     park.wait(60)
     assert (len(park.mails), park.pings > pings) == (2, True)
 
@@ -223,7 +225,8 @@ def test_a_permanent_refusal_is_tried_again_only_for_other_news_or_a_test() -> N
 def test_the_heartbeat_waits_for_a_failed_mail_server_also_across_a_restart() -> None:
     park = CarPark()
     park.fail("mail server")
-    park.boxes[A].submit(CheckRecipient("mail"))
+    for name in PEOPLE:
+        park.boxes[A].submit(CheckRecipient(name))
     pings = park.pings
     park.wait(5)
     park.restart(*park.running)
@@ -234,9 +237,25 @@ def test_the_heartbeat_waits_for_a_failed_mail_server_also_across_a_restart() ->
     assert (park.titles, park.pings > pings) == (["notifications reach you again"], True)
 
 
+@pytest.mark.parametrize(
+    ("fault", "failed", "other"), [("mail server", *PEOPLE), ("mail password", *PEOPLE[::-1])]
+)
+def test_one_recipient_is_told_of_the_other_and_keeps_the_heartbeat_going(fault, failed, other):
+    park = CarPark()
+    park.readers = (other,)
+    park.fail(f"{fault} of {failed}", f"power of {B}")
+    park.wait(300)
+    pings = park.pings
+    park.wait(200)
+    machine, recipient = park.titles
+    assert machine == "lane-2 is down or cut off"
+    assert failed in recipient
+    assert (park.inboxes[failed], park.pings > pings) == ([], True)
+
+
 def test_one_closed_mailbox_repeats_nothing_and_stays_on_the_screens() -> None:
     park = CarPark()
-    park.fail("one mailbox", f"keepalived of {B}")
+    park.fail("one mailbox of owner", f"keepalived of {B}")
     park.wait(150)
     pings = park.pings
     park.wait(300)

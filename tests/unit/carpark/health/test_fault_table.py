@@ -7,14 +7,15 @@ from typing import NamedTuple
 import pytest
 
 from parkingd.carpark.notifications import channel, incidents
+from parkingd.protocol.api.node_warnings import WarningKind
 from tests.support.checkpoint import Checkpoint
-from tests.support.watching import status
-from tests.unit.carpark.health.car_park import A, B, CarPark
+from tests.support.watching import status, warnings
+from tests.unit.carpark.health.car_park import WAYS, A, B, CarPark
 
 pytestmark = pytest.mark.slow
 
 HEARTBEAT_S = 15
-LANE_DOWN = "No car gets through gate 1"
+LANE_DOWN = "No car gets through gate"
 
 
 class Row(NamedTuple):
@@ -27,6 +28,8 @@ class Row(NamedTuple):
     told: str
     """A part of the message; empty if none may come."""
     route: str = "shared"
+    gate: int = 0
+    """The only lane that the fault strikes; 0 if it strikes a part that all lanes share."""
 
 
 # fmt: off
@@ -45,14 +48,14 @@ TABLE = [
     Row("VRRP",                        True,  (A, B), "no",  "Several machines hold"),
     Row("keepalived of lane-1",        True,  (A,),   "no",  "lane-1: no keepalived"),
     Row("keepalived of lane-2",        True,  (B,),   "no",  "lane-2: no keepalived"),
-    Row("relay",                       False, (),     "no",  "cannot be reached"),
-    Row("relay of lane-1",             True,  (A,),   "no",  "fails at lane-1, because"),
-    Row("relay of lane-2",             True,  (B,),   "no",  "fails at lane-2, because"),
-    Row("relay password",              False, (),     "no",  "refuses the user"),
-    Row("relay rights",                False, (),     "no",  "rejects the command"),
-    Row("camera",                      False, (),     "no",  "stopped sending heartbeats"),
-    Row("camera token",                False, (),     "no",  "its token is wrong"),
-    Row("camera URL",                  True,  (B,),   "no",  "posts only to lane-1"),
+    Row("relay",                       False, (),     "no",  "cannot be reached", gate=2),
+    Row("relay of lane-1",             True,  (A,),   "no",  "fails at lane-1, because", gate=3),
+    Row("relay of lane-2",             True,  (B,),   "no",  "fails at lane-2, because", gate=4),
+    Row("relay password",              False, (),     "no",  "refuses the user", gate=3),
+    Row("relay rights",                False, (),     "no",  "rejects the command", gate=1),
+    Row("camera",                      False, (),     "no",  "stopped sending heartbeats", gate=4),
+    Row("camera token",                False, (),     "no",  "its token is wrong", gate=3),
+    Row("camera URL",                  True,  (B,),   "no",  "posts only to lane-1", gate=2),
     Row("mail server",                 True,  (A, B), "yes", ""),
     Row("mail password",               True,  (A, B), "yes", ""),
     Row("nothing",                     True,  (A, B), "yes", "",                    "broker"),
@@ -66,7 +69,9 @@ TABLE = [
 
 def assert_alarm_agrees(park: CarPark, *, opens: bool, can_warn: bool = True) -> None:
     park.wait(10)
-    assert park.car() == opens
+    struck = {park.gate} if park.gate and park.connected else set(park.ways)
+    stopped = park.stopped_lanes(*park.ways)
+    assert stopped == (set() if opens else struck)
     park.wait(95)
     pings = park.pings
     park.wait(HEARTBEAT_S + 2)
@@ -74,16 +79,18 @@ def assert_alarm_agrees(park: CarPark, *, opens: bool, can_warn: bool = True) ->
         assert (park.pings > pings) == (opens and can_warn)
     else:
         assert park.pings == pings  # Only the monitor can raise this alarm.
-    for shown in map(status, park.connected):
-        assert ("lane_down" not in shown.warning_codes) == opens, shown.warnings
+    for box in park.connected:
+        shown = status(box)
+        assert {it["gate"] for it in warnings(box, WarningKind.LANE_DOWN)} == stopped
         if not opens:
             assert shown.verdict.state == "critical"
             assert shown.verdict.text.startswith(LANE_DOWN.lower())
         elif "storage_failed" not in shown.warning_codes:
             assert shown.verdict.state != "critical", shown.warnings
     if park.connected and can_warn:
-        is_told_down = park.text.rfind(LANE_DOWN) > park.text.rfind("gate 1 works again")
-        assert is_told_down != opens, park.text
+        last = park.text.rfind
+        told = {n for n in park.ways if last(f"{LANE_DOWN} {n}") > last(f"gate {n} works again")}
+        assert told == stopped, park.text
 
 
 def assert_fault_is_reported(park: CarPark, row: Row) -> None:
@@ -112,7 +119,7 @@ def assert_repair_is_reported(park: CarPark, row: Row) -> None:
     alarms = len(park.mails)
     park.repair()
     if row.faults == "relay password":
-        park.do("device_check", gate=1)  # No timer repeats a refused login.
+        park.do("device_check", gate=row.gate)  # No timer repeats a refused login.
     assert_alarm_agrees(park, opens=True)
     for shown in map(status, park.running):
         assert (shown.verdict.state, shown.failover.state) == ("ok", "yes")
@@ -124,7 +131,7 @@ def assert_repair_is_reported(park: CarPark, row: Row) -> None:
 def test_the_alarm_agrees_with_the_cars(row: Row, monkeypatch) -> None:
     monkeypatch.setattr(channel, "HEARTBEAT_MS", HEARTBEAT_S * 1_000)
     monkeypatch.setattr(incidents, "RESTART_MS", 70_000)
-    park = CarPark(row.route)
+    park = CarPark(row.route, WAYS if row.gate else WAYS[:2], gate=row.gate)
     park.fail(*row.faults.split(", "))
     assert_fault_is_reported(park, row)
     assert_each_loss_is_reported(park, row)

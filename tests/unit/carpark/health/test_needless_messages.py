@@ -4,19 +4,17 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.lot.devices import Recipient
-from parkingd.protocol.api.notify_commands import AddRecipient
 from tests.support.watching import status
-from tests.unit.carpark.health.car_park import A, B, CarPark
+from tests.unit.carpark.health.car_park import B, CarPark
 
 pytestmark = pytest.mark.slow
 
-DEVICES = [("camera", "shared"), ("relay", "shared"), ("broker", "broker")]
+DEVICES = [("camera", "shared", 3), ("relay", "shared", 2), ("broker", "broker", 1)]
 
 
-@pytest.mark.parametrize(("device", "route"), DEVICES)
-def test_a_device_that_restarts_is_only_on_the_screens(device: str, route: str) -> None:
-    park = CarPark(route)
+@pytest.mark.parametrize(("device", "route", "gate"), DEVICES)
+def test_a_device_that_restarts_is_only_on_the_screens(device, route, gate) -> None:
+    park = CarPark(route, gate=gate)
     assert park.car()
     for _ in range(2):
         park.fail(device)
@@ -27,15 +25,15 @@ def test_a_device_that_restarts_is_only_on_the_screens(device: str, route: str) 
     assert (park.titles, park.codes) == ([], set())
 
 
-@pytest.mark.parametrize(("device", "route"), DEVICES)
-def test_a_device_that_stays_away_is_one_message_after_five_minutes(device: str, route: str):
-    park = CarPark(route)
+@pytest.mark.parametrize(("device", "route", "gate"), DEVICES)
+def test_a_device_that_stays_away_is_one_message_after_five_minutes(device, route, gate):
+    park = CarPark(route, gate=gate)
     park.fail(device)
     park.wait(280)
     assert park.titles == []
     park.wait(120)
     (title,) = park.titles
-    assert title.startswith("No car gets through gate 1")
+    assert title.startswith(f"No car gets through gate {gate}")
 
 
 @pytest.mark.parametrize("outage_s", [200, 500])
@@ -64,17 +62,15 @@ def test_a_fault_that_is_over_before_the_internet_is_back_is_not_reported(outage
 
 def test_recipients_that_return_together_are_not_told_of_each_other() -> None:
     park = CarPark()
-    phone = Recipient(name="phone", secret="passwords.phone", kind="ntfy", warnings=True)
-    park.boxes[A].submit(AddRecipient(phone, "SEALED"))
     park.fail("internet", f"power of {B}")
     park.wait(450)
     park.faults.remove("internet")
     park.wait(300)
-    assert park.titles == ["lane-2 is down or cut off"] * 2
+    assert park.titles == ["lane-2 is down or cut off"]
 
 
 def test_clocks_that_step_back_do_not_blame_the_url_of_a_camera() -> None:
-    park = CarPark("both")
+    park = CarPark("both", gate=4)
     park.fail("camera URL")
     park.leap(4_000)
     assert park.codes == {"camera_no_standby"}
@@ -103,7 +99,7 @@ def test_nodes_on_one_machine_blame_no_cable() -> None:
 
 
 def test_a_dropout_right_after_another_message_is_not_sent_as_a_dead_lane() -> None:
-    park = CarPark("both")
+    park = CarPark("both", gate=3)
     park.fail(f"power of {B}")
     park.wait(85)
     park.repair()

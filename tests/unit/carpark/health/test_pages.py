@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.web.ops.metrics import families
 from tests.support.ops_stage import OpsOnStage
-from tests.unit.carpark.health.car_park import B, CarPark
+from tests.unit.carpark.health.car_park import MONITORS, PEOPLE, B, CarPark
 
 pytestmark = pytest.mark.slow
 
@@ -35,8 +35,8 @@ def paging_codes(park: CarPark) -> set[str]:
     ],
 )
 def test_a_fault_pages_once_also_without_recipients(route, fault, early, late) -> None:
-    park = CarPark(route)
-    for name in ("mail", "monitor"):
+    park = CarPark(route, gate=4)
+    for name in (*PEOPLE, *MONITORS):
         park.do("notify_remove", name=name)
     park.fail(fault)
     park.wait(150)

@@ -13,7 +13,7 @@ POWER_CUT = "started again after a power cut"
 
 @pytest.mark.parametrize("late", ["nothing", "relay, camera", f"power of {B}", "internet", "cable"])
 def test_a_power_cut_is_one_message_whichever_part_starts_late(late: str) -> None:
-    park = CarPark()
+    park = CarPark(gate=3)
     park.fail(*late.split(", "))
     park.cut_power(*park.running)
     park.wait(130)
@@ -27,12 +27,12 @@ def test_a_power_cut_is_one_message_whichever_part_starts_late(late: str) -> Non
 @pytest.mark.parametrize(
     ("broken", "title"),
     [
-        ("camera", "No car gets through gate 1: no plate arrives from its camera"),
+        ("camera", "No car gets through gate 2: no plate arrives from its camera"),
         (f"power of {B}", "lane-2 is down or cut off"),
     ],
 )
 def test_a_part_that_does_not_return_is_in_the_same_message(broken: str, title: str) -> None:
-    park = CarPark()
+    park = CarPark(gate=2)
     park.fail(broken)
     park.cut_power(*park.running)
     park.wait(420)
@@ -40,14 +40,14 @@ def test_a_part_that_does_not_return_is_in_the_same_message(broken: str, title: 
 
 
 def test_a_waiting_driver_does_not_wait_for_the_devices_to_start() -> None:
-    park = CarPark()
+    park = CarPark(gate=4)
     park.fail("relay")
     park.cut_power(*park.running)
     park.wait(20)
     assert not park.car()
     park.wait(60)
     (title,) = park.titles
-    assert title == "No car gets through gate 1: its barrier does not open (after a power cut)"
+    assert title == "No car gets through gate 4: its barrier does not open (after a power cut)"
 
 
 def test_a_message_that_is_refused_for_good_is_not_repeated_and_stops_the_heartbeat() -> None:
@@ -57,7 +57,8 @@ def test_a_message_that_is_refused_for_good_is_not_repeated_and_stops_the_heartb
     park.wait(100)
     pings = park.pings
     park.wait(150)
-    assert (park.mail_attempts, park.pings, park.codes) == (1, pings, {"notification_failed"})
+    # Besides that message, each node tries to report the failure of the other recipient.
+    assert (park.mail_attempts, park.pings, park.codes) == (1 + 2, pings, {"notification_failed"})
 
 
 def test_machines_that_lose_power_in_turn_or_stop_cleanly_report_no_power_cut() -> None:
