@@ -6,7 +6,7 @@
     │   ├── ConfigError         configuration, cookie, directory or port (exit status 2)
     │   └── StorageError        the disk or the database under the data directory
     ├── OversizeError           a message of this node does not fit into a frame, and is dropped
-    ├── RemoteError             their side: bytes or claims from another program
+    ├── RemoteError             their side: bytes or values from another program
     │   └── WireError           a frame that is not a valid message; has a reason for counters
     └── Error                   the base of the Python client's exceptions: `client.errors`
 

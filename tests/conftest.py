@@ -63,7 +63,7 @@ def pytest_collection(session: pytest.Session) -> Iterator[None]:
     """What is collected stays until the end, so the garbage collector need not visit it."""
     gc.disable()
     try:
-        _compile_own_share(session.config)
+        _compile_own_portion(session.config)
         return (yield)
     finally:
         gc.freeze()
@@ -71,7 +71,7 @@ def pytest_collection(session: pytest.Session) -> Iterator[None]:
         gc.enable()
 
 
-def _compile_own_share(config: pytest.Config) -> None:
+def _compile_own_portion(config: pytest.Config) -> None:
     """Each worker collects every file. In a fresh clone, the workers first divide the files among
     themselves, so that the assertions of each file are rewritten and compiled only once."""
     if (worker := getattr(config, "workerinput", None)) is None:

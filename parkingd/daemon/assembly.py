@@ -29,7 +29,7 @@ COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 """Settings of the lot that a configuration may hold too. `status` warns when they differ."""
 
 
-STRONG_MARK = "/strong"
+STRONG_SUFFIX = "/strong"
 """The suffix of the cluster name on the wire in the mode `strong`. A cluster name cannot contain a
 slash, so the suffix is unambiguous."""
 
@@ -103,12 +103,12 @@ def configured_lot_keys(config: Config) -> frozenset[str]:
 def wire_cluster_name(cluster: str, admission: str) -> str:
     """The cluster name on the wire. It includes the admission mode, so that a node in another mode
     cannot join, whatever its version: such a node would record cars without a quorum."""
-    return f"{cluster}{STRONG_MARK}" if admission == STRONG else cluster
+    return f"{cluster}{STRONG_SUFFIX}" if admission == STRONG else cluster
 
 
 def is_other_admission(own: str, other: str) -> bool:
     """Whether two cluster names from the wire differ only in their admission mode."""
-    return own != other and own.removesuffix(STRONG_MARK) == other.removesuffix(STRONG_MARK)
+    return own != other and own.removesuffix(STRONG_SUFFIX) == other.removesuffix(STRONG_MARK)
 
 
 def source_names(config: Config) -> tuple[str, ...]:

@@ -218,19 +218,19 @@ def test_a_client_without_a_token_learns_how_to_ask(
     assert (reply.status, reply.headers[name]) == (status, value)
 
 
-def test_a_lane_is_served_beside_more_long_polls_than_their_share(gary: Daemon) -> None:
+def test_a_lane_is_served_beside_more_long_polls_than_their_pool(gary: Daemon) -> None:
     last = Api(gary).ask("GET", "/v1/journal?limit=1")[1]["last"]
     path = f"/v1/journal?after={last}&wait=30&plate=POLL1"
-    share = Capacity().streams.connections_max
+    pool = Capacity().streams.connections_max
     with ExitStack() as stack:
-        displays = [stack.enter_context(Client(gary.address("api")[1])) for _ in range(share + 1)]
+        displays = [stack.enter_context(Client(gary.address("api")[1])) for _ in range(pool + 1)]
         for display in displays:
             display.ask(path, "GET", f"Authorization: bEaReR {TOKENS['read']}")
         assert select.select([each.socket for each in displays], [], [], TIMEOUT_S)[0]
         assert Api(gary, "lane").ask("POST", "/v1/track", {"plate": "POLL1", "gate": 1})[0] == 200
         replies = [display.reply() for display in displays]
     assert Counter((each.status, b"POLL1" in each.body) for each in replies) == {
-        (200, True): share,
+        (200, True): pool,
         (503, False): 1,
     }
 

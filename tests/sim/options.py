@@ -104,11 +104,12 @@ class Options:
     """No client begins anything after this time."""
     cars: int = 0
     stay_mean_ms: int = 2_000
-    request_share: float = 0.0
-    """Share of the arrivals that request entry from the gate's owner; the others are only tracked.
+    request_fraction: float = 0.0
+    """Fraction of the arrivals that request entry from the gate's owner; the others are only
+    tracked.
     """
     missed_exit: float = 0.0
-    """Share of the exits that are not recorded."""
+    """Fraction of the exits that are not recorded."""
     client_wait_ms: int = 4_000
     to_all_nodes: bool = False
     """Cameras send each reading to every node."""
@@ -125,7 +126,7 @@ class Options:
     old_stays_every_ms: int = 0
     """An operator imports stays whose lines expire during the run, or have expired."""
     misread: float = 0.0
-    """Share of the recorded entries whose plate is misread, and corrected later."""
+    """Fraction of the recorded entries whose plate is misread, and corrected later."""
     typed_every_ms: int = 0
     """An operator records an absent car and removes it again."""
     lists_every_ms: int = 0
@@ -134,7 +135,7 @@ class Options:
     """An operator erases a plate."""
     lane_car_every_ms: int = 0
     """A car arrives at a gate that has a barrier."""
-    attended_share: float = 0.0
+    attended_fraction: float = 0.0
     """At that gate, how often an attendant lets the car in or opens the barrier for it."""
     has_lane_camera: bool = False
     """A camera reads those cars in one of the two directions, and each of them twice."""
@@ -161,7 +162,7 @@ class Options:
     share: bool = False
     """The lot has the rule `share`: each side of a partition leaves the other its share."""
     read_again: float = 0.0
-    """Share of the recorded entries and exits that the same camera reads a second time."""
+    """Fraction of the recorded entries and exits that the same camera reads a second time."""
     passage_every_ms: int = 0
     """A camera sends several messages about one car."""
     late_requests: bool = False
@@ -204,15 +205,15 @@ class Choice(NamedTuple):
 
     enable: Enable
     """Its docstring is the help text."""
-    share: float
-    """The share of the seeds that draw it. For a kind of faults, that applies to storms."""
+    probability: float
+    """The fraction of the seeds that draw it. For a kind of faults, that applies to storms."""
 
 
 def registrar(choices: dict[str, Choice]) -> Callable[[float], Callable[[Enable], Enable]]:
-    """A decorator that takes a share, and adds its function to ``choices`` under its name."""
+    """A decorator that takes a probability, and adds its function to ``choices`` under its name."""
 
-    def register(share: float, enable: Enable) -> Enable:
-        choices[enable.__name__.replace("_", "-")] = Choice(enable, share)
+    def register(probability: float, enable: Enable) -> Enable:
+        choices[enable.__name__.replace("_", "-")] = Choice(enable, probability)
         return enable
 
-    return lambda share: lambda enable: register(share, enable)
+    return lambda probability: lambda enable: register(probability, enable)

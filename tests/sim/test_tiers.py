@@ -19,7 +19,7 @@ def seeds_of(tier):
 
 @pytest.mark.parametrize("tier", Tier)
 def test_cameras_misread_in_every_tier(tier):
-    assert sum(it.misread > 0 and it.request_share < 1 for it in seeds_of(tier)) > 75
+    assert sum(it.misread > 0 and it.request_fraction < 1 for it in seeds_of(tier)) > 75
 
 
 def test_nothing_fails_in_the_tier_exact():

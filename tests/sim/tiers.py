@@ -38,7 +38,9 @@ def draw(tier: Tier, seed: int, named: Collection[str] = (), nodes: int | None =
     def drawn(choices: dict[str, Choice]) -> list[str]:
         names = (it for it in names_in(tier) if it in choices)
         return [
-            it for it in names if it in named or streams.stream(it).random() < choices[it].share
+            it
+            for it in names
+            if it in named or streams.stream(it).random() < choices[it].probability
         ]
 
     worlds, kinds = drawn(WORLDS), drawn(KINDS)
@@ -81,7 +83,7 @@ def _site(tier: Tier, seed: int, kinds: tuple[str, ...]) -> Options:
         spaces=rng.choice((5, 15, 100, 100)),
         cars=rng.choice((4, 10, 15, 25)),
         stay_mean_ms=rng.choice((2_000, 6_000, 15_000)),
-        request_share=rng.choice((0.0, 0.3, 0.3, 0.8)),
+        request_fraction=rng.choice((0.0, 0.3, 0.3, 0.8)),
         missed_exit=rng.choice((0.0, 0.05, 0.2)),
         misread=rng.choice((0.05, 0.1, 0.4)),
         client_wait_ms=rng.choice((500, 2_000, 4_000)) if is_storm else 4_000,

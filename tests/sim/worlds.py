@@ -19,7 +19,9 @@ ALONE: Final = {"rush": Tier.EXACT, "shares": Tier.SITE}
 def rush(options: Options, _: random.Random) -> Options:
     """more cars request entry at once than there are spaces"""
     spaces = min(options.spaces, 15)
-    return replace(options, rush=True, cars=25, spaces=spaces, request_share=1.0, missed_exit=0.0)
+    return replace(
+        options, rush=True, cars=25, spaces=spaces, request_fraction=1.0, missed_exit=0.0
+    )
 
 
 @world(1 / 8)
@@ -126,7 +128,7 @@ def timetables(options: Options, rng: random.Random) -> Options:
 @world(1 / 2)
 def readings(options: Options, _: random.Random) -> Options:
     """cameras read a car twice, at the entry and at the exit"""
-    return replace(options, read_again=0.5, request_share=min(options.request_share, 0.3))
+    return replace(options, read_again=0.5, request_fraction=min(options.request_fraction, 0.3))
 
 
 @world(1 / 3)
@@ -149,7 +151,7 @@ def crowds(options: Options, rng: random.Random) -> Options:
 def batches(options: Options, rng: random.Random) -> Options:
     """several track requests reach a node together, as they do in a busy daemon"""
     wait_ms = rng.choice((100, 250, 400))
-    return replace(options, track_batch_ms=wait_ms, request_share=0.1, cars=2 * options.cars)
+    return replace(options, track_batch_ms=wait_ms, request_fraction=0.1, cars=2 * options.cars)
 
 
 @world(1 / 6)
@@ -175,6 +177,6 @@ def barriers(options: Options, rng: random.Random) -> Options:
         devices_every_ms=0,  # That world removes the table of gate 1.
         lane_car_every_ms=rng.choice((1_500, 4_000)),
         hold_every_ms=rng.choice((0, 0, 30_000)),
-        attended_share=rng.choice((0, 0.5)),
+        attended_fraction=rng.choice((0, 0.5)),
         has_lane_camera=rng.random() < 1 / 3,
     )

@@ -106,9 +106,9 @@ class Frigate:
     dice: Random
     version: str = "0.17"
     failures: float = 0.3
-    """The share of the readings that yield nothing."""
+    """The fraction of the readings that yield nothing."""
     jitter: float = 0.01
-    """The standard deviation of each edge, as a share of the box's size."""
+    """The standard deviation of each edge, as a fraction of the box's size."""
 
     def track(self, plate: str, frames: Sequence[float], start_s: float) -> Iterator[Published]:
         """The messages about one tracked object."""

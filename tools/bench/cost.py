@@ -5,7 +5,7 @@ a car comes or leaves every six seconds; three members of etcd store and delete 
 The second lot and a second etcd are idle.
 
 Written bytes are the kernel's count for the process (`write_bytes` in /proc/PID/io). The window has
-two commits of an idle node, but less than one checkpoint of a busy one. So the share of a car in
+two commits of an idle node, but less than one checkpoint of a busy one. So the portion of a car in
 the checkpoints is measured before, with many cars in quick succession, and added. No line, mark or
 request id expires meanwhile. The values of a figure are those of the three nodes, from one run.
 """

@@ -15,7 +15,7 @@ GATES: Final = 4
 """The default number of gates."""
 
 ASK_S: Final = 10.0
-SHARE_S: Final = 45.0
+REBALANCE_S: Final = 45.0
 """The timeout for rebalancing: a new node gets gates after seconds, and a moved gate stays 5 s."""
 
 
@@ -76,7 +76,7 @@ def until_shared(
     evenly: bool = True,
 ) -> View:
     """Wait until all nodes agree and the gates are distributed over them."""
-    until_s = time.monotonic() + SHARE_S
+    until_s = time.monotonic() + REBALANCE_S
     while True:
         view = agreed(clients, names, count)
         if view is not None and (is_even(view, names) or not evenly):

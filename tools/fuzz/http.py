@@ -34,7 +34,7 @@ from parkingd.web.api.verbs import VERBS
 from parkingd.web.http.arrival import arrival_now
 from parkingd.web.http.channel import OPENING_BYTES
 from parkingd.web.http.messages import Request
-from parkingd.web.http.shares import Client
+from parkingd.web.http.pools import Client
 from tests.support.refusing_node import refusing_node
 from tools.fuzz.cameras import CAMERAS
 from tools.fuzz.control import parse_request

@@ -1,8 +1,8 @@
 """How well each camera reads: its unreadable plates and unmatched exits in the last day.
 
 Every node counts the cars of all nodes, each once and by its best reading. A camera has become
-*worse* when too many of its last `RECENT` cars have the same fault, and the share of that fault was
-below half that limit at some earlier time. So a share that was high from the start causes no
+*worse* when too many of its last `RECENT` cars have the same fault, and the fraction of that fault
+was below half that limit at some earlier time. So a fraction that was high from the start causes no
 warning. Examples are an induction loop, which reads no plate, and the exits of cars that were
 parked before the site was set up.
 """
@@ -60,7 +60,7 @@ class _Camera:
             del self.recent[next(iter(self.recent))]
 
     def judge(self) -> None:
-        """Update `is_worse`: whether the share of unreadable plates or unmatched exits among the
+        """Update `is_worse`: whether the fraction of unreadable plates or unmatched exits among the
         recent cars has risen too high."""
         cars = [counters for _, counters in self.recent.values()]
         exits = [it for it in cars if EXITS in it]

@@ -136,7 +136,7 @@ class CameraLanes:
                 old, new, reread_ms, is_gone=is_gone, is_inside=is_inside
             ):
                 seen_ms = max(old.seen_ms, new.seen_ms)
-                self._share(old._replace(seen_ms=seen_ms, rear_passage=new.passage), now)
+                self._publish(old._replace(seen_ms=seen_ms, rear_passage=new.passage), now)
                 self._ignore(handle, command, plate, said.WARNING_OPPOSITE, now)
                 return None
             if is_gone and old.denial and not is_opposite and old.passage == new.passage:
@@ -150,7 +150,7 @@ class CameraLanes:
             car = car._replace(key=plate)  # The next reading may precede the decision.
         noted = None if effect and before else self._put(car)
         if view.is_broadcast and noted is not None and car.id == new.id:
-            self._share(car, now, announced=view.camera)
+            self._publish(car, now, announced=view.camera)
         self.screened[handle] = _Screened(
             new=new,
             car=noted,
@@ -185,7 +185,7 @@ class CameraLanes:
         is_announced = view.is_broadcast and self._announcements.is_used(new.id)
         if old is not None and new.seen_ms < old.seen_ms + LOOP_MS and not is_announced:
             return old.id
-        self._share(
+        self._publish(
             new, now, camera=view.camera, announced=view.camera if view.is_broadcast else ""
         )
         return new.id
@@ -205,7 +205,7 @@ class CameraLanes:
         if camera is not None and command.plate != NO_READING:
             reading = AskToEnter(command.plate, command.gate, command.request)
             plate, new = self._read(reading, CameraView(camera), now)
-            self._share(new._replace(key=plate, is_recorded=True), now)
+            self._publish(new._replace(key=plate, is_recorded=True), now)
 
     def _read(
         self, command: _Reading, view: CameraView, now: Now, arrived_ms: int | None = None
@@ -288,7 +288,7 @@ class CameraLanes:
             if isinstance(outcome, Decision | Entry | Exit) and _is_about_a_car(outcome):
                 reading.car = self._decided(car, reading.new, outcome)
                 is_unmatched = isinstance(outcome, Exit) and outcome.matched == "none"
-                self._share(
+                self._publish(
                     reading.car,
                     now,
                     camera=reading.camera,
@@ -329,7 +329,7 @@ class CameraLanes:
                 car = self._current(reading)
                 if car is not None and car.closes_ms is None:
                     open_ms = min(self._shared.replica.state.metadata.reread_ms, OPEN_MS_MAX)
-                    self._share(car._replace(closes_ms=now.mono_ms + open_ms), now)
+                    self._publish(car._replace(closes_ms=now.mono_ms + open_ms), now)
 
     def _current(self, reading: _Screened) -> Approach | None:
         """The car of this reading as it is now, unless the gate has since dropped it."""
@@ -338,7 +338,7 @@ class CameraLanes:
 
     # --- memory --------------------------------------------------------------------------
 
-    def _share(
+    def _publish(
         self,
         car: Approach,
         now: Now,

@@ -333,8 +333,8 @@ class LotSettings:
     def _source(self, key: str) -> Event | None:
         """The event since which this setting has its value."""
         record = self._record
-        is_mark = key == "admission" and record.has_level_6_mark
-        event = None if is_mark else record.setting_event(key)
+        is_guard = key == "admission" and record.has_version_guard
+        event = None if is_guard else record.setting_event(key)
         if key == STAY_HOURS:
             return event or record.setting_event(ESTIMATING)
         return event or (record.founding_event() if key in FOUNDING_KEYS else None)

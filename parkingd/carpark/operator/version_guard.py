@@ -31,7 +31,7 @@ def require_level_6(shared: NodeContext, now: Now) -> Failure | None:
     names = {metadata.name_of(it) for it in roster if level_of(metadata, it) < LEVEL_OF_TIMETABLES}
     if old := list(names - {shared.settings.name, *running}):
         return _refusal(old, is_absent=True)
-    _mark(shared, now)
+    _write_guard(shared, now)
     return None
 
 
@@ -40,7 +40,7 @@ def keep_guard(shared: NodeContext, may_mint: Callable[[Now], bool], now: Now) -
     metadata = shared.replica.state.metadata
     if not metadata.needs_level_6 or not may_mint(now):
         return
-    _mark(shared, now)
+    _write_guard(shared, now)
     last = metadata.setting_event(ADMIT) or metadata.founding_event()
     if last is not None and shared.barred_members():
         value = last.body.value if isinstance(last.body, Setting) else ALL
@@ -49,9 +49,9 @@ def keep_guard(shared: NodeContext, may_mint: Callable[[Now], bool], now: Now) -
             shared.replica.mint_at(body, last.time + 1)
 
 
-def _mark(shared: NodeContext, now: Now) -> None:
+def _write_guard(shared: NodeContext, now: Now) -> None:
     metadata = shared.replica.state.metadata
-    if not metadata.has_level_6_mark:
+    if not metadata.has_version_guard:
         body = Setting("admission", metadata.admission + LEVEL_6_RULES, None, GUARD_REASON)
         with shared.replica.acting(""):
             shared.replica.mint(body, shared.event_time_ms(now))

@@ -27,13 +27,13 @@ STAY_MIN: Final = timedelta(minutes=15)
 """The minimum stay, unless no car inside has stayed that long."""
 
 AWAY_MIN: Final = timedelta(minutes=30)
-RETURNING_SHARE: Final = 0.1
-"""The share of entering cars that return after being away for at least `AWAY_MIN`."""
+RETURNING_FRACTION: Final = 0.1
+"""The fraction of entering cars that return after being away for at least `AWAY_MIN`."""
 
-LONGEST_PARKED_SHARE: Final = 0.5
-"""The share of exits made by the longest-parked car; the others are chosen at random."""
+LONGEST_PARKED_FRACTION: Final = 0.5
+"""The fraction of exits made by the longest-parked car; the others are chosen at random."""
 
-UK_SHARE: Final = 0.1
+UK_FRACTION: Final = 0.1
 UK_LETTERS: Final = ascii_uppercase.replace("I", "").replace("Q", "").replace("Z", "")
 DISTRICTS: Final = ("TR", "OL", "UL", "KA", "HB", "WIL", "BIT", "GP", "B", "M")
 """The districts of the three car parks, and some that are further away."""
@@ -128,7 +128,7 @@ def plates(rng: Random) -> Iterator[str]:
     """
     given: set[str] = set()
     while True:
-        plate = _british(rng) if rng.random() < UK_SHARE else _german(rng)
+        plate = _british(rng) if rng.random() < UK_FRACTION else _german(rng)
         key = plate.replace("-", "").replace(" ", "")
         if key not in given:
             given.add(key)
@@ -163,7 +163,7 @@ class _Traffic:
     def enter(self, at: datetime) -> Movement:
         """A car enters; usually one that has not been here today."""
         back = self._since(self._away, at - AWAY_MIN)
-        if back and self._rng.random() < RETURNING_SHARE:
+        if back and self._rng.random() < RETURNING_FRACTION:
             plate = self._rng.choice(back)
             del self._away[plate]
         else:
@@ -175,7 +175,7 @@ class _Traffic:
         """A car leaves. One is always inside, because occupancy is never negative."""
         longest_parked = next(iter(self._inside))
         free_to_go = self._since(self._inside, at - STAY_MIN)
-        if free_to_go and self._rng.random() >= LONGEST_PARKED_SHARE:
+        if free_to_go and self._rng.random() >= LONGEST_PARKED_FRACTION:
             plate = self._rng.choice(free_to_go)
         else:
             plate = longest_parked

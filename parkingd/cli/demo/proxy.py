@@ -43,14 +43,14 @@ class OfficeProxy(ThreadingTCPServer):
         self.port = self.server_address[1]
         self._ports = ports
         self._on_visit = on_visit
-        self._ticket = _secret()
+        self._link_secret = _secret()
         self._root = _secret()
         self._cookie = ""
 
     @property
     def link(self) -> str:
         """The link that has not been used yet."""
-        return f"http://{HOST}:{self.port}/{self._ticket}"
+        return f"http://{HOST}:{self.port}/{self._link_secret}"
 
     def post(self, verb: str, **fields: object) -> None:
         """Send a request as the page would."""
@@ -60,8 +60,8 @@ class OfficeProxy(ThreadingTCPServer):
     def reply(self, request: BaseHTTPRequestHandler) -> Reply:
         """The response to a browser. Raises OSError or ValueError for a broken request."""
         secret, _, path = request.path[1:].partition("/")
-        if compare_digest(secret.encode(), self._ticket.encode()):
-            self._ticket = _secret()
+        if compare_digest(secret.encode(), self._link_secret.encode()):
+            self._link_secret = _secret()
             self._on_visit()
             return 303, {"Location": f"/{self._root}/"}, b""
         if not compare_digest(secret.encode(), self._root.encode()):

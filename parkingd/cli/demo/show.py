@@ -48,7 +48,7 @@ BEGINS_AT_HOUR: Final = 9
 
 DAY_S: Final = 86_400
 
-DOWN_SHARE: Final = 0.4
+DOWN_FRACTION: Final = 0.4
 """The part of the time between two kills for which a daemon is down."""
 
 REJOIN_POLL_S: Final = 0.5
@@ -166,7 +166,7 @@ class Show:
         The time until the next kill counts from the moment when the restarted daemon has joined, so
         that even a busy machine shows all three alive.
         """
-        down_s = self._kill_every_s * DOWN_SHARE
+        down_s = self._kill_every_s * DOWN_FRACTION
         pause_s = 0.0
         if self._down is not None:
             self._dashboard.announce(f"{self._down} is started again")
@@ -234,9 +234,9 @@ def arrivals_of(steps: Sequence[Step]) -> Iterator[Arrival]:
         if ends_s <= BEGINS_AT_S:
             continue
         begins_s = max(begins_s, BEGINS_AT_S)
-        share_s = (ends_s - begins_s) / max(1, len(step.movements))
+        interval_s = (ends_s - begins_s) / max(1, len(step.movements))
         for number, movement in enumerate(step.movements):
-            yield Arrival(begins_s + number * share_s, movement)
+            yield Arrival(begins_s + number * interval_s, movement)
 
 
 def past_of(steps: Iterable[Step], today: Iterable[Step]) -> list[PastMovement]:

@@ -55,7 +55,7 @@ class Restore:
                 raise ConfigError("it has no record")
             if STORE_CHECKSUM in own:
                 check_copy(database.connection)
-            # A file that was copied by hand still claims its replica id.
+            # A file that was copied by hand still contains its replica id.
             database.connection.execute("DELETE FROM store WHERE key = 'fingerprint'")
             database.checkpoint()
         return own

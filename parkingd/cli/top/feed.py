@@ -77,7 +77,7 @@ PAGE_LINES: Final = 500
 """The page size for reading a day of events. A page takes the daemon about 3 ms."""
 
 LIST_S: Final = 4.0
-LIST_SHARE: Final = 0.01
+LIST_FRACTION: Final = 0.01
 """The minimum interval between requests for the longest stays, and the largest fraction of the
 daemon's time that they may take."""
 
@@ -322,7 +322,7 @@ class Feed:
                 if trouble is not None:
                     return trouble
                 took_s = time.monotonic() - now.mono_s
-                list_at_s = now.mono_s + max(LIST_S, took_s / LIST_SHARE)
+                list_at_s = now.mono_s + max(LIST_S, took_s / LIST_FRACTION)
             self._stopping.wait(COUNT_PAUSE_S)
         return None
 

@@ -35,11 +35,11 @@ COLUMNS: Final = (
 TWO_COLUMNS_WIDTH: Final = 110
 COLUMN_GAP: Final = 2
 
-LEFT_SHARE: Final = 0.53
+LEFT_FRACTION: Final = 0.53
 RIGHT_WIDTH_MIN: Final = 72
 LEFT_WIDTH_MIN: Final = 48
-"""The minimum widths of the two columns. The left column gets `LEFT_SHARE` of the width, or less if
-the right one needs the room for the version vectors of three nodes."""
+"""The minimum widths of the two columns. The left column gets `LEFT_FRACTION` of the width, or less
+if the right one needs the room for the version vectors of three nodes."""
 
 MEMBERS_FIXED_WIDTH: Final = 24
 """The width of the members beside the gates, without their names."""
@@ -58,7 +58,7 @@ the members and the replicas."""
 
 DAY_ROOM: Final = 24
 """The number of lines below the lot from which the 24-hour curve is shown."""
-DAY_SHARE: Final = 0.3
+DAY_FRACTION: Final = 0.3
 """The fraction of the lines below the lot that the 24-hour curve takes."""
 DAY_HEIGHT_MAX: Final = 19
 """The maximum height of the 24-hour curve. A taller curve adds no information."""
@@ -154,7 +154,7 @@ def _day_height(model: Model, below: int) -> int:
     """The height of the 24-hour curve; 0 if it does not fit or is nearly empty."""
     if below < DAY_ROOM or not day.has_curve(model):
         return 0
-    height = min(round(below * DAY_SHARE), DAY_HEIGHT_MAX)
+    height = min(round(below * DAY_FRACTION), DAY_HEIGHT_MAX)
     return height - 1 + height % 2
 
 
@@ -239,7 +239,7 @@ def _two_columns(
 
 def _two_column_widths(width: int) -> dict[Panel, int]:
     both = width - COLUMN_GAP
-    left = max(LEFT_WIDTH_MIN, min(round(both * LEFT_SHARE), both - RIGHT_WIDTH_MIN))
+    left = max(LEFT_WIDTH_MIN, min(round(both * LEFT_FRACTION), both - RIGHT_WIDTH_MIN))
     return dict.fromkeys(COLUMNS[0], left) | dict.fromkeys(COLUMNS[1], both - left)
 
 
@@ -255,10 +255,10 @@ def _heights(room: int, asked: Mapping[Panel, int], ui: Ui) -> list[int]:
         if panel in asked:
             spare = room - sum(least.values())
             least[panel] += max(0, min(spare, min(height, asked[panel]) - least[panel]))
-    return share(room, list(least.values()), list(asked.values()))
+    return distribute(room, list(least.values()), list(asked.values()))
 
 
-def share(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
+def distribute(room: int, least: Sequence[int], asked: Sequence[int]) -> list[int]:
     """Divide ``room`` among the panels: first the minimum heights, then the preferred ones. The
     last panel takes the rest.
 

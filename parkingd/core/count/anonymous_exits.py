@@ -2,7 +2,7 @@
 
 An exit is *anonymous* if no stay has the same or a similar plate. The candidates are, in this
 order:
-  1. A stay that was removed, or replaced by its car's next entry (`claims`).
+  1. A stay that was removed, or replaced by its car's next entry (`exit_windows`).
   2. A car that a person's count by hand has found, and whose plate is unknown.
   3. The visitor that entered last before the exit (`stack`).
   4. A visitor that was part of the count by hand.
@@ -17,7 +17,7 @@ from bisect import bisect, insort
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
-from parkingd.core.count.claims import Claim, ExitClaims
+from parkingd.core.count.exit_windows import ExitAssignment, ExitWindow
 from parkingd.core.count.history import History
 from parkingd.core.count.rules import NO_COUNT, Rules
 from parkingd.core.count.sorted_lists import contains, first_after, remove
@@ -50,9 +50,9 @@ class AnonymousExits:
         self._history, self._horizon, self._count_time = history, horizon, count_time
         self._first_time = horizon.first_time
         replaced = [visit for _, visit in history.replaced]
-        claims = sorted(filter(None, map(self._claim, replaced)))
-        self._claims = ExitClaims(claims, [it.end for it in history.anonymous], horizon)
-        visitors, exits = history.open[Kind.VISITOR], self._claims.free
+        windows = sorted(filter(None, map(self._window, replaced)))
+        self._assignment = ExitAssignment(windows, [it.end for it in history.anonymous], horizon)
+        visitors, exits = history.open[Kind.VISITOR], self._assignment.free
         earlier_visitors = first_after(visitors, count_time)
         earlier_exits = bisect(exits, count_time)
         self.before_count = VisitStack(visitors[:earlier_visitors], exits[:earlier_exits])
@@ -73,9 +73,9 @@ class AnonymousExits:
         return self.after_count if time > self._count_time else self.before_count
 
     def has_free_exit_after(self, time: HybridTime) -> bool:
-        """Whether an unclaimed anonymous exit is later than this time. A visit that began at this
-        time could then claim an exit if its car entered again now."""
-        return bool(self._claims.free) and self._claims.free[-1] > time
+        """Whether an unassigned anonymous exit is later than this time. A visit that began at this
+        time could then take an exit if its car entered again now."""
+        return bool(self._assignment.free) and self._assignment.free[-1] > time
 
     def take_changed(self) -> list[Visit]:
         """The visits that may have been ended or revived since the last call."""
@@ -88,7 +88,7 @@ class AnonymousExits:
         if (rules.horizon, rules.hand_count.time) != (self._horizon, self._count_time):
             return False
         ends = [it.end for it in changed if it.end and not isinstance(it, FinishedVisit)]
-        undone = self._claims.claims_since(min(ends)) if ends else 0
+        undone = self._assignment.windows_since(min(ends)) if ends else 0
         return max(len(changed), undone) <= CHANGES_MAX
 
     def update(self, lost: Sequence[Evidence], gained: Sequence[Evidence]) -> None:
@@ -97,23 +97,23 @@ class AnonymousExits:
         for item in lost:
             match item:
                 case UnmatchedExit():
-                    self._claims.remove_exit(item.end)
+                    self._assignment.remove_exit(item.end)
                 case Visit(end=0, kind=Kind.VISITOR):
                     self._stack_at(item.start).remove_visit(item)
-                case Visit() if claim := self._claim(item):
-                    self._claims.remove_claim(claim)
+                case Visit() if window := self._window(item):
+                    self._assignment.remove_window(window)
         for item in gained:
             match item:
                 case UnmatchedExit():
-                    self._claims.add_exit(item.end)
+                    self._assignment.add_exit(item.end)
                 case Visit(end=0, kind=Kind.VISITOR):
                     self._stack_at(item.start).add_visit(item)
-                case Visit() if claim := self._claim(item):
-                    self._claims.add_claim(claim)
-        self._follow_claims()
+                case Visit() if window := self._window(item):
+                    self._assignment.add_window(window)
+        self._follow_assignment()
 
-    def _follow_claims(self) -> None:
-        taken, freed = self._claims.update()
+    def _follow_assignment(self) -> None:
+        taken, freed = self._assignment.update()
         plateless = self._plateless_exits
         for time in taken:
             if contains(plateless, time):
@@ -129,7 +129,7 @@ class AnonymousExits:
     def set_plateless(self, cars: int, until: HybridTime) -> None:
         """Assign exits to this number of cars without a plate. They get the first free exits after
         the count by hand, up to the time ``until``."""
-        free, stack, taken = self._claims.free, self.after_count, self._plateless_exits
+        free, stack, taken = self._assignment.free, self.after_count, self._plateless_exits
         first = bisect(free, self._count_time)
         wanted = min(cars, bisect(free, until) - first)
         if abs(wanted - len(taken)) > CHANGES_MAX:
@@ -154,8 +154,10 @@ class AnonymousExits:
         before_count, after_count = self.before_count.until(time), self.after_count.until(time)
         paired = [visit for visit, exit_ in history.pairing.exit_of.items() if exit_.end <= time]
         ended = [*before_count.ended(), *after_count.ended(), *(it for it in paired if not it.end)]
-        deadlines = [deadline for _, _, deadline in filter(None, map(self._claim, paired))]
-        claimed = self._claims.claimed_across(time) + len([it for it in deadlines if it > time])
+        deadlines = [deadline for _, _, deadline in filter(None, map(self._window, paired))]
+        assigned = self._assignment.assigned_across(time) + len(
+            [it for it in deadlines if it > time]
+        )
         replaced = history.replaced[: first_after(history.replaced, time)]
         departed = (
             self._departures(history.finished[: first_after(history.finished, time)])
@@ -163,11 +165,11 @@ class AnonymousExits:
             + bisect(self._plateless_exits, time)
             + min(after_count.surplus_exits, visitors_taken)
         )
-        return Settlement(Horizon(time, self._horizon.began, claimed), sorted(ended), departed)
+        return Settlement(Horizon(time, self._horizon.began, assigned), sorted(ended), departed)
 
-    def _claim(self, visit: Visit) -> Claim | None:
-        """The period in which the car of this visit may have left unrecognised, as a `Claim`. The
-        visit was ended by a removal or by the car's next entry. None if the history cannot be
+    def _window(self, visit: Visit) -> ExitWindow | None:
+        """The period in which the car of this visit may have left unrecognised, as an `ExitWindow`.
+        The visit was ended by a removal or by the car's next entry. None if the history cannot be
         expected to contain the car's exit."""
         start, end = visit.start, visit.end
         deadline = end

@@ -29,7 +29,7 @@ class Horizon(NamedTuple):
     time: HybridTime
     began: HybridTime
     """When the lot got its first horizon."""
-    claimed_exits: int = 0
+    assigned_exits: int = 0
     """The number of exits before ``time`` that belong to stays which were replaced after it."""
 
     @classmethod
@@ -56,8 +56,8 @@ def horizon_of(metadata: LotMetadata) -> Horizon | None:
     """This lot's horizon, the time before which the count ignores all tombstones; None if it has
     none."""
     match _numbers(metadata, HORIZON):
-        case [time, began, claimed_exits, *_]:
-            return Horizon(time, began, claimed_exits)
+        case [time, began, assigned_exits, *_]:
+            return Horizon(time, began, assigned_exits)
         case _:
             return None
 

@@ -157,7 +157,7 @@ class LotMetadata:
         """The number of gates; 0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
-        self.has_level_6_mark = False
+        self.has_version_guard = False
         self.time_zone = ""
         """A stored zone (see `core.time.zones`); empty if none is set."""
         self.near_match = str(self.rule(NEAR_MATCH))
@@ -285,7 +285,7 @@ class LotMetadata:
             admission = registers.get("admission")
             mode = admission if isinstance(admission, str) else founding.admission
             self.admission = mode.removesuffix(LEVEL_3_RULES).removesuffix(LEVEL_6_RULES)
-            self.has_level_6_mark = mode.endswith(LEVEL_6_RULES)
+            self.has_version_guard = mode.endswith(LEVEL_6_RULES)
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
@@ -306,8 +306,8 @@ class LotMetadata:
 
     @property
     def needs_level_6(self) -> bool:
-        """Whether version 0.5.0 must be kept out. A setting may arrive before the mark does."""
-        return self.has_level_6_mark or bool(self.modes.timed or self.limits)
+        """Whether version 0.5.0 must be kept out. A setting may arrive before the guard does."""
+        return self.has_version_guard or bool(self.modes.timed or self.limits)
 
     def rule(self, key: str) -> int | str:
         """The effective value of this key of `registers.RULES`. For ``admit``, see `modes`."""

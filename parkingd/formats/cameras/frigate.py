@@ -39,13 +39,14 @@ QUEUE_FRAMES: Final = 1_500
 """A car that is motionless for longer is in no queue: 5 minutes at Frigate's default rate."""
 
 JITTER: Final = 0.14
-"""The share of its size by which a parked car's box may shift, grow or shrink. Frigate's own
+"""The fraction of its size by which a parked car's box may shift, grow or shrink. Frigate's own
 ``position_changes`` also counts such jitter."""
 LASTING_SHIFT: Final = 0.1
-"""A box that returns to within this share of its first place has only wavered."""
+"""A box that returns to within this fraction of its first place has only wavered."""
 
 PATH_JITTER: Final = 0.11
-"""The share of the picture by which a parked car's path may wander: just under two of its steps."""
+"""The fraction of the picture by which a parked car's path may wander: just under two of its
+steps."""
 
 _PLATE: Final = "recognized_license_plate"
 _VEHICLE: Final = {"after.label": "car|motorcycle|truck|bus"}
@@ -185,7 +186,7 @@ def _shows_motion(state: Message, first_box: list[float], box_limit: float) -> b
 
 
 def _path_distance(state: Message) -> float:
-    """The distance between the ends of the path, as a share of the picture."""
+    """The distance between the ends of the path, as a fraction of the picture."""
     match state.get("path_data"):
         case [[[x0, y0], _], *_, [[x1, y1], _]] if all(map(_is_coordinate, (x0, y0, x1, y1))):
             return math.hypot(x1 - x0, y1 - y0)
@@ -194,7 +195,7 @@ def _path_distance(state: Message) -> float:
 
 
 def _box_change(old: list[float], new: list[float]) -> float:
-    """The growth of a box and the shift of its centre, combined, as a share of its size.
+    """The growth of a box and the shift of its centre, combined, as a fraction of its size.
     Both are means of several edges, and so vary less than one edge does."""
     width, height = max(1, old[2] - old[0]), max(1, old[3] - old[1])
     edges = zip(old, new, (width, height) * 2, strict=True)

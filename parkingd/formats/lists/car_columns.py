@@ -82,7 +82,9 @@ class ColumnChooser:
         """Choose the column of each field; None if no column has the plates. ``cells`` returns all
         cells of the column with a given index. Raises UsageError."""
         plates = self._named(Name.PLATE) or self._named(Name.PLATE_VARIANT)
-        self._take("plate", sorted(plates, key=lambda it: it.values.share(looks_like_plate) < 0.5))
+        self._take(
+            "plate", sorted(plates, key=lambda it: it.values.fraction(looks_like_plate) < 0.5)
+        )
         if "plate" not in self._fields:
             return None
         self._take("region", self._named(Name.REGION))
@@ -93,7 +95,7 @@ class ColumnChooser:
         self._take_gate(gates, is_gate, has_default_gate)
         exit_gates = self._named(Name.EXIT_GATE, Name.EXIT_TIME)
         if self._knows_exits():
-            self._take("exit-gate", [it for it in exit_gates if it.values.share(is_gate) == 1])
+            self._take("exit-gate", [it for it in exit_gates if it.values.fraction(is_gate) == 1])
         self._refuse_unread_exits()
         unused = tuple(it.label for it in self._free if self._labels[it.place] or it.values.filled)
         return CarColumns(self._fields, unused, self._width)
@@ -109,35 +111,37 @@ class ColumnChooser:
 
     def _take_times(self, prefix: str, columns: Sequence[Column]) -> None:
         """Take one column with times, and one with only dates."""
-        dated = [it for it in columns if it.values.time_share and not it.values.has_clocks]
+        dated = [it for it in columns if it.values.time_fraction and not it.values.has_clocks]
         dates = [it for it in columns if it.name is Name.DATE or it in dated]
         times = [it for it in columns if it not in dates]
         if not times:  # A column such as `date` may have both.
             times, dates = dates[:1], dates[1:]
             if f"{prefix}time" in self._fields or (times and times[0].name is Name.DATE):
                 times, dates = [], times + dates
-        self._take(f"{prefix}time", sorted(times, key=lambda it: not it.values.time_share))
+        self._take(f"{prefix}time", sorted(times, key=lambda it: not it.values.time_fraction))
         self._take(f"{prefix}date", dates)
 
     def _take_entry_times(self) -> None:
-        either = [it for it in self._named(Name.GATE_OR_TIME) if it.values.time_share]
+        either = [it for it in self._named(Name.GATE_OR_TIME) if it.values.time_fraction]
         self._take_times(
             "", [*self._named(Name.ENTRY_TIME), *either, *self._named(Name.TIME, Name.DATE)]
         )
         unnamed = self._unnamed_times()
         if len(unnamed) == 1 and not self._fields.keys() & {"time", "date"}:
-            self._take("time", [it for it in unnamed if it.values.share(_is_past) == 1])
+            self._take("time", [it for it in unnamed if it.values.fraction(_is_past) == 1])
 
     def _exit_times(self) -> list[Column]:
         columns = self._named(Name.EXIT_TIME)
-        return [it for it in columns if it.values.time_share or not it.values.share(_is_value)]
+        return [
+            it for it in columns if it.values.time_fraction or not it.values.fraction(_is_value)
+        ]
 
     def _unnamed_times(self) -> list[Column]:
         """The columns with dates and times of day whose names do not say what they are."""
         return [
             column
             for column in self._named(None)
-            if column.values.share(is_moment) > 0.5
+            if column.values.fraction(is_moment) > 0.5
             and _OTHER_TIMES.keys().isdisjoint(words_of(column.label))
         ]
 
@@ -150,7 +154,7 @@ class ColumnChooser:
         if "gate" in self._fields:
             columns.append(self._fields["gate"]._replace(name=Name.GATE))
         found = finder.find(
-            [it for it in columns if it.values.time_share < 0.5], self._knows_exits()
+            [it for it in columns if it.values.time_fraction < 0.5], self._knows_exits()
         )
         self._take("direction", [found] if found else [])
 
@@ -160,14 +164,16 @@ class ColumnChooser:
         """Choose the gate column, preferably one that contains a known gate. With ``--gate``, any
         other column is used only if its name means a gate."""
         direction = self._fields.get("direction")
-        known = [column for column in columns if column.values.share(is_gate)]
+        known = [column for column in columns if column.values.fraction(is_gate)]
         named = [it for it in columns if it.name is Name.GATE and it is not direction]
         self._take("gate", known or (named if has_default else columns))
 
     def _knows_exits(self) -> bool:
         """Whether the columns that are read tell which cars have left."""
         times = (self._fields.get(field) for field in ("exit-time", "exit-date"))
-        return "direction" in self._fields or any(it and it.values.share(_is_value) for it in times)
+        return "direction" in self._fields or any(
+            it and it.values.fraction(_is_value) for it in times
+        )
 
     def _refuse_unread_exits(self) -> None:
         """Raises UsageError if an unused column may say that a car has left."""
@@ -175,15 +181,15 @@ class ColumnChooser:
         if self._knows_exits() and has_exit_time:
             return
         for column in self._named(*_EXIT_NAMES):
-            if column.values.time_share > 0.5:
+            if column.values.time_fraction > 0.5:
                 raise unclear_column(column.label, "may have the times of exits", "exit-time")
-            if column.values.share(_is_value) and not self._knows_exits():
+            if column.values.fraction(_is_value) and not self._knows_exits():
                 why = f"may say that cars have left, as with {column.values.filled[0][:40]!r}"
                 raise unclear_column(column.label, why, "exit-time", "direction")
         if self._knows_exits() or has_exit_time:
             return
         for column in self._named(Name.DURATION):
-            if column.values.share(_is_value):
+            if column.values.fraction(_is_value):
                 raise UsageError(
                     f"the column {column.label!r} suggests that cars have left, but no column has"
                     " the exits",
@@ -196,7 +202,7 @@ class ColumnChooser:
             values = column.values
             is_sparse = values.has_blanks or len(values.filled) < len(values.lines)
             is_later = _median_ms(values) > _median_ms(entry.values) + MINUTE_MS
-            if is_sparse or is_later or values.share(_is_value) < 1:
+            if is_sparse or is_later or values.fraction(_is_value) < 1:
                 raise unclear_column(column.label, "may have the times of exits", "exit-time")
 
 

@@ -110,7 +110,7 @@ class CarList:
         self._has_exits = any(
             any(direction_of(cell, options.choices) == OUT for cell in column.values.lines)
             if field == "direction"
-            else field.startswith("exit-") and column.values.time_share > 0
+            else field.startswith("exit-") and column.values.time_fraction > 0
             for field, column in fields
         )
         self.needs_order = self._has_exits or all(

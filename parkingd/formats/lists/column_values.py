@@ -55,19 +55,19 @@ class ColumnValues:
         """The different values that are not empty."""
         return [cell for cell in self.lines if not is_empty(cell)]
 
-    def share(self, is_wanted: Callable[[str], object]) -> float:
-        """The share of the filled values that pass this test; 0 if there are none."""
+    def fraction(self, is_wanted: Callable[[str], object]) -> float:
+        """The fraction of the filled values that pass this test; 0 if there are none."""
         return sum(map(bool, map(is_wanted, self.filled))) / max(1, len(self.filled))
 
     @cached_property
-    def time_share(self) -> float:
-        """The share of dates and times of day."""
-        return self.share(lambda cell: is_clock(cell) or is_dated(cell))
+    def time_fraction(self) -> float:
+        """The fraction of dates and times of day."""
+        return self.fraction(lambda cell: is_clock(cell) or is_dated(cell))
 
     @cached_property
     def has_clocks(self) -> bool:
         """Whether most values have a time of day."""
-        return self.share(is_clock) > 0.5 or self.share(is_moment) > 0.5
+        return self.fraction(is_clock) > 0.5 or self.fraction(is_moment) > 0.5
 
 
 def is_dated(cell: str) -> bool:

@@ -15,13 +15,13 @@ from parkingd.formats.lists.records import Block, Records, Table
 
 def likely_plate(values: Sequence[ColumnValues]) -> int | None:
     """The index of the first column that has mostly typical plates."""
-    return next((i for i, it in enumerate(values) if it.share(looks_like_plate) >= 0.5), None)
+    return next((i for i, it in enumerate(values) if it.fraction(looks_like_plate) >= 0.5), None)
 
 
 def unknown_header(names: Sequence[str], values: Sequence[ColumnValues]) -> UsageError:
     """The refusal of a list with these names, of which none means the plate."""
     columns = zip(references(names), values, strict=False)
-    likely = [name for name, it in columns if it.share(looks_like_plate) >= 0.5] or ["NAME"]
+    likely = [name for name, it in columns if it.fraction(looks_like_plate) >= 0.5] or ["NAME"]
     flags = " or ".join(column_flag("plate", it) for it in likely)
     return UsageError(no_plate_column(names), f"name the column with the plates: {flags}")
 
@@ -52,7 +52,7 @@ def require_positions(
     """Raises UsageError unless the list is plate,gate[,time], apart from the user's choices."""
     chosen = choices.fields([""] * len(values))
     free = {place: column for place, column in enumerate(values) if place not in chosen}
-    has_gates = 1 in chosen or (1 in free and free[1].share(is_gate))
+    has_gates = 1 in chosen or (1 in free and free[1].fraction(is_gate))
     has_directions = any(
         direction_of(cell, choices) for place in free if place > 1 for cell in free[place].filled
     )

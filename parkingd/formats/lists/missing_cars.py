@@ -1,7 +1,7 @@
 """Tells a file of people without cars from a file that has lost its cars.
 
-The share of empty cells proves nothing: at a hotel most guests may come by train. So the evidence
-is the group that the file would replace.
+The fraction of empty cells proves nothing: at a hotel most guests may come by train. So the
+evidence is the group that the file would replace.
 """
 
 from __future__ import annotations

@@ -4,8 +4,8 @@ An ordinary hello would make the receiver store the sender as a member. So the p
 frames that every release answers without changing its state:
 
 1. A frame with another cluster name. The refusal reveals the receiver's replica id.
-2. A hello that claims the receiver's own replica id. The receiver answers with its hello. It keeps
-   its id in this conflict, because the probe claims the later incarnation.
+2. A hello that carries the receiver's own replica id. The receiver answers with its hello. It keeps
+   its id in this conflict, because the probe names the later incarnation.
 """
 
 from __future__ import annotations

@@ -499,9 +499,9 @@ class CameraRow:
     exits: int = 0
     """How many of them were leaving."""
     unreadable_share: float | None = None
-    """The share of its cars without a readable plate, from 0 to 1."""
+    """The fraction of its cars without a readable plate, from 0 to 1."""
     unmatched_share: float | None = None
-    """The share of its exits that ended no stay."""
+    """The fraction of its exits that ended no stay."""
     ignored: tuple[IgnoredRow, ...] = ()
     """The readings that were ignored, by cause, the latest first."""
 

@@ -294,7 +294,7 @@ class EventLog:
         """The events of ``holder`` that ``peer`` lacks, as (runs, more remain, peer is behind).
 
         The peer is behind if it lacks an event that this log does not hold. Every origin gets the
-        same share of the budget, so that a busy origin does not starve the others.
+        same portion of the budget, so that a busy origin does not starve the others.
         """
         if peer.covers(holder):
             return (), False, False
@@ -312,14 +312,14 @@ class EventLog:
         more = False
         left = bytes_max
         for position, (origin, spans) in enumerate(wanted):
-            share = left // (len(wanted) - position)
+            portion = left // (len(wanted) - position)
             for first, last in spans:
-                run, size = self.span(origin, first, last, share)
+                run, size = self.span(origin, first, last, portion)
                 if run is None:
                     more = True
                     break
                 runs.append(run)
-                share -= size
+                portion -= size
                 left -= size
                 if run.last < last:
                     more = True

@@ -448,7 +448,7 @@ class Database:
             self.descriptor = -1
 
     def copy_to(self, path: Path, between_steps: Callable[[], None]) -> None:
-        """Copy the committed state into a new single file that claims no replica id.
+        """Copy the committed state into a new single file that contains no replica id.
 
         ``between_steps`` is called every 1 MiB and may apply and commit; the copy includes those
         commits. An exception from it aborts the copy. The caller syncs the file, so that no commit

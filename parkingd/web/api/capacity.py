@@ -12,22 +12,22 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 from parkingd.web.http.messages import Response
-from parkingd.web.http.shares import Share, Turns
+from parkingd.web.http.pools import ConnectionPool, TimedSemaphore
 
 
 class Capacity:
     """The limits of one API port."""
 
     def __init__(self) -> None:
-        self.lanes = Share("lanes", 256)
+        self.lanes = ConnectionPool("lanes", 256)
         """The connections of lanes. A request is never refused here for having waited, because the
         node judges it by its time of arrival."""
-        self.streams = Share("streams and long polls", 128, per_s=500)
-        self.others = Share("other clients", 256, per_s=5_000)
-        self.reads = Turns("readers", 4, wait_s=3)
+        self.streams = ConnectionPool("streams and long polls", 128, per_s=500)
+        self.others = ConnectionPool("other clients", 256, per_s=5_000)
+        self.reads = TimedSemaphore("readers", 4, wait_s=3)
         """Limits the concurrent reads, because a read may need the storage thread, which also
         commits."""
-        self._removals = Turns("bulk removals", 1, wait_s=1)
+        self._removals = TimedSemaphore("bulk removals", 1, wait_s=1)
         # A thread that computes takes the interpreter from the event loop, so lists have only one.
         self._lists = ThreadPoolExecutor(1, "api lists")
 

@@ -16,7 +16,7 @@ from parkingd.control.calls import NodeCalls
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.commands import JOURNAL_WAIT_S_MAX
 from parkingd.protocol.api.outcomes import ErrorCode
-from parkingd.web.http.shares import Busy, Pacer, Turns
+from parkingd.web.http.pools import Busy, Pacer, TimedSemaphore
 
 
 class LongPolls:
@@ -25,7 +25,7 @@ class LongPolls:
     def __init__(self, calls: NodeCalls, pacer: Pacer) -> None:
         self._read = partial(calls.call, "journal")
         self._pacer = pacer
-        self._turns = Turns("streams and long polls", 4, wait_s=20)
+        self._turns = TimedSemaphore("streams and long polls", 4, wait_s=20)
         self._shared: asyncio.Future[Document | Trouble] | None = None
         self._shared_after = 0
 

@@ -202,8 +202,8 @@ class ApiService:
         else:
             is_lane = role == LANE
             serve = self._read_for_lane if is_lane else self._read
-        share = capacity.lanes if is_lane else capacity.others
-        return Route(share, partial(answer, serve), bytes_max)
+        pool = capacity.lanes if is_lane else capacity.others
+        return Route(pool, partial(answer, serve), bytes_max)
 
     def _route_camera(self, request: Request, name: str) -> Route | Response:
         token = self._tokens.camera(request.headers.get("authorization", ""), request.query)

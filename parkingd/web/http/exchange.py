@@ -1,6 +1,6 @@
 """One request and its response on a channel. h11 does the parsing and framing.
 
-The timeouts are generous, for slow devices. They do not protect other clients: `shares` does.
+The timeouts are generous, for slow devices. They do not protect other clients: `pools` does.
 
 Source: RFC 9112.
 """

@@ -2,7 +2,7 @@
 
 One task accepts connections. Each connection has its own task, which serves its requests in order.
 The owner of the server sees the head of a request first, and either answers at once or names a
-`Route`. Only a request with a route gets a place in a share (see `shares`), is asked for its body,
+`Route`. Only a request with a route gets a place in a pool (see `pools`), is asked for its body,
 and has its body kept.
 
 Invariants: no client input raises an exception here or causes unbounded memory growth; one turn of
@@ -41,8 +41,8 @@ from parkingd.web.http.messages import (
     Response,
     refusal,
 )
+from parkingd.web.http.pools import LARGE_MAX, Busy, Client, ConnectionPool
 from parkingd.web.http.rejections import Fault, Rejection, bad_request, failed_handshake
-from parkingd.web.http.shares import LARGE_MAX, Busy, Client, Share
 
 UNIDENTIFIED_MAX: Final = 256
 """The maximum number of connections that have not sent a request yet, or whose last request had no
@@ -55,7 +55,7 @@ IDLE_S: Final = 90.0
 """The keep-alive timeout. Prometheus scrapes once a minute."""
 
 SLOW_UPLOAD_S: Final = 2.0
-"""An upload for which the server has waited this long gives way to a new request in a full share.
+"""An upload for which the server has waited this long gives way to a new request in a full pool.
 The time in which the upload waits for the server does not count."""
 
 HALF_CLOSED_S: Final = 0.2
@@ -80,7 +80,7 @@ connection, or a shortage of descriptors or memory."""
 class Route:
     """How to serve a request whose head was accepted."""
 
-    share: Share
+    pool: ConnectionPool
     answer: Callable[[Request], Awaitable[Response]]
     body_bytes_max: int = 0
     take_body: Callable[[bytes], None] | None = None
@@ -118,7 +118,7 @@ class HttpServer:
     ) -> None:
         """``route`` gets the head of each request. ``ended`` is called when the accept task ends.
         ``flag``: the option that enabled this server, for error messages. ``failed`` builds the
-        response to a request that raised an exception or found its share full. ``rejected`` learns
+        response to a request that raised an exception or found its pool full. ``rejected`` learns
         of what the server rejects by itself. ``headers`` are added to every response."""
         self._listener = listen(address, flag)
         self.tls = tls
@@ -129,7 +129,9 @@ class HttpServer:
         self._rejected = rejected
         self._route = route
         self._ended = ended
-        self._unidentified = Share("unidentified clients", UNIDENTIFIED_MAX, UNROUTED_PER_S)
+        self._unidentified = ConnectionPool(
+            "unidentified clients", UNIDENTIFIED_MAX, UNROUTED_PER_S
+        )
         self._uploading = asyncio.Lock()
         self._tasks: set[asyncio.Task[None]] = set()
         self._accepting: asyncio.Task[None] | None = None
@@ -243,7 +245,7 @@ class HttpServer:
             route = self._admit(client, request)
             if isinstance(route, Response):
                 return await self._refuse(client, current, request, route)
-            await route.share.pacer.wait()
+            await route.pool.pacer.wait()
             body = await self._read_body(client, current, request, route)
         except BadRequest as error:
             opening = client.channel.opening if client.is_new and self.tls is None else b""
@@ -266,8 +268,8 @@ class HttpServer:
 
     def _admit(self, client: Client, request: Request) -> Route | Response:
         """Route the request, and count its connection against the limit of the route's class of
-        clients (`Share`). Returns a response instead if the request is refused or answered at
-        once."""
+        clients (`ConnectionPool`). Returns a response instead if the request is refused or answered
+        at once."""
         try:
             route = self._route(request)
         except Exception as error:  # noqa: BLE001 - see `request_errors`
@@ -278,11 +280,11 @@ class HttpServer:
             large = _too_large(route)
             self._rejected(bad_request(client.host, b"", request, large))
             return large.response
-        share = route.share
-        if route.is_large and share.large_count >= LARGE_MAX:
+        pool = route.pool
+        if route.is_large and pool.large_count >= LARGE_MAX:
             return self._overloaded(f"this port is serving {LARGE_MAX} long lists")
-        if not share.admit(client, self._unidentified):
-            reason = f"this port is serving {share.connections_max} {share.name}"
+        if not pool.admit(client, self._unidentified):
+            reason = f"this port is serving {pool.connections_max} {pool.name}"
             self._rejected(Rejection(client.host, Fault.OVERLOADED, request, reason))
             return self._overloaded(reason)
         client.is_large = route.is_large
@@ -344,7 +346,7 @@ class HttpServer:
 
     async def _answer(self, current: Exchange, route: Route, request: Request) -> None:
         try:
-            async with route.share.large_turns if route.is_large else nullcontext():
+            async with route.pool.large_turns if route.is_large else nullcontext():
                 await current.respond(await self._response(route, request))
         except Busy as error:
             await current.respond(self._overloaded(str(error)))

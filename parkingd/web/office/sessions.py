@@ -23,12 +23,12 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.web.api.answers import Answers, document
 from parkingd.web.api.tokens import UNCONFIRMED
 from parkingd.web.http.messages import Headers, Request, Response
+from parkingd.web.http.pools import ConnectionPool
 from parkingd.web.http.server import Route
-from parkingd.web.http.shares import Share
 from parkingd.web.office.passwords import hash_password, is_password, weakness
 from parkingd.web.office.session_paths import SessionPath
+from parkingd.web.office.signed_tokens import REMEMBERED_S, SESSION_S, TokenSigner, is_remembered
 from parkingd.web.office.throttle import Throttle
-from parkingd.web.office.tickets import REMEMBERED_S, SESSION_S, Tickets, is_remembered
 
 BODY_BYTES_MAX: Final = 4 * 1024
 """The body limit of these requests: enough for the longest password with every character
@@ -65,11 +65,11 @@ class Sessions:
         self._access = access
         self._title = title
         self._has_ca = has_ca
-        self._sessions = Tickets(keys.secret, "session")
-        self._links = Tickets(keys.secret, "link")
+        self._sessions = TokenSigner(keys.secret, "session")
+        self._links = TokenSigner(keys.secret, "link")
         self._throttle = Throttle()
-        self._sign_ins = Share("sign-ins", 5)
-        self._changes = Share("links and sign-outs", 16, per_s=50)
+        self._sign_ins = ConnectionPool("sign-ins", 5)
+        self._changes = ConnectionPool("links and sign-outs", 16, per_s=50)
         self._hashing = ThreadPoolExecutor(1, "passwords")
 
     def close(self) -> None:
@@ -85,11 +85,11 @@ class Sessions:
         access = self._access()
         if not access.is_confirmed:
             return None
-        return self._sessions.holder(self._ticket(request), access, time.time())
+        return self._sessions.holder(self._token(request), access, time.time())
 
-    def _ticket(self, request: Request) -> str:
+    def _token(self, request: Request) -> str:
         cookies = (it.strip().partition("=") for it in request.headers.get("cookie", "").split(";"))
-        return next((ticket for name, _, ticket in cookies if name == self._cookie_name), "")
+        return next((token for name, _, token in cookies if name == self._cookie_name), "")
 
     def route(self, request: Request, path: SessionPath) -> Route | Response:
         """Serve a request that comes from the page and has the method of its path."""
@@ -97,8 +97,8 @@ class Sessions:
             return self._session(self.account(request))
         if not self._access().is_confirmed:
             return self._answers.refusal(UNCONFIRMED)
-        share = self._sign_ins if path.name == "sign_in" else self._changes
-        return Route(share, partial(self._answer, path), BODY_BYTES_MAX)
+        pool = self._sign_ins if path.name == "sign_in" else self._changes
+        return Route(pool, partial(self._answer, path), BODY_BYTES_MAX)
 
     async def _answer(self, path: SessionPath, request: Request) -> Response:
         try:
@@ -120,13 +120,13 @@ class Sessions:
     async def _change_password(
         self, request: Request, old_password: str, password: str
     ) -> Response | Trouble:
-        if (claimed := self.account(request)) is None:
+        if (signed_in := self.account(request)) is None:
             return SESSION_ENDED
-        account = await self._verify(request, claimed.name, claimed, old_password)
+        account = await self._verify(request, signed_in.name, signed_in, old_password)
         if not isinstance(account, Grant):
             return WRONG_OLD_PASSWORD if account is WRONG_PASSWORD else account
         self._throttle.forgive(account.name)  # A weak new password is not a guess.
-        remember = is_remembered(self._ticket(request), time.time())
+        remember = is_remembered(self._token(request), time.time())
         return await self._set_password(request, account, password, remember) or SESSION_ENDED
 
     async def _verify(
@@ -200,14 +200,14 @@ class Sessions:
         self._throttle.forgive(account.name)
         _report("signed_in", request, account, logging.INFO)
         until_s = time.time() + (REMEMBERED_S if remember else SESSION_S)
-        ticket = self._sessions.issue(account, until_s)
-        return self._session(account, self._cookie(ticket, REMEMBERED_S if remember else None))
+        token = self._sessions.issue(account, until_s)
+        return self._session(account, self._cookie(token, REMEMBERED_S if remember else None))
 
-    def _cookie(self, ticket: str, age_s: int | None) -> Headers:
+    def _cookie(self, token: str, age_s: int | None) -> Headers:
         """The Set-Cookie header of a session. If ``age_s`` is None, the cookie lasts until the
         browser is closed."""
         age = "" if age_s is None else f"; Max-Age={age_s}"
-        text = f"{self._cookie_name}={ticket}; Path=/; Secure; HttpOnly; SameSite=Strict{age}"
+        text = f"{self._cookie_name}={token}; Path=/; Secure; HttpOnly; SameSite=Strict{age}"
         return (("Set-Cookie", text),)
 
     def _session(self, account: Grant | None, headers: Headers = ()) -> Response:

@@ -118,7 +118,7 @@ def power_cut(options: Options, rng: random.Random) -> Options:
     """
     if options.kinds == ("power-cut",) and rng.random() < 1 / 2:
         options = replace(options, discovered=_only_a_hub(options, rng))
-    return _with(replace(options, request_share=0.3), rng, power_cut=50)
+    return _with(replace(options, request_fraction=0.3), rng, power_cut=50)
 
 
 @kind(1 / 3)

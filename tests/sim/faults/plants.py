@@ -318,14 +318,14 @@ def epoch_not_checked_at_the_gate() -> Iterator[None]:
 @plant
 def moves_without_damping() -> Iterator[None]:
     """Gates are rebalanced at every view change, to any live node."""
-    share = Gates._rebalance
+    rebalance = Gates._rebalance
 
     def always(self: Gates, *rest: Any) -> bool:
         return True
 
     def at_once(self: Gates, live: Any, now: Any) -> None:
         self._view_ms = now.mono_ms - self._shared.settings.stable_view_ms
-        share(self, live, now)
+        rebalance(self, live, now)
 
     def served(self: Gates, gate: int, now: Any) -> bool:
         return self.served_under(gate) is not None

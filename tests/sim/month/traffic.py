@@ -27,7 +27,7 @@ _VISITORS_PER_SPACE = (2.1, 2.1, 2.1, 2.2, 2.4, 3.6, 1.2)
 
 
 class Cameras(NamedTuple):
-    """The share of passages with each error."""
+    """The fraction of passages with each error."""
 
     misread: float
     unreadable: float

@@ -318,7 +318,7 @@ class LaneTraffic:
 
     def _attended(self, reading: AskToEnter | RecordExit) -> Opener:
         """The reading, or the click of an attendant in its place."""
-        if self._attendant.random() >= self._workload.cluster.options.attended_share:
+        if self._attendant.random() >= self._workload.cluster.options.attended_fraction:
             return reading
         if isinstance(reading, AskToEnter):
             return LetIn(reading.plate, GATE, reading.request, by="anna")

@@ -103,9 +103,9 @@ def misassigned_gates(cluster: Cluster, lists: dict[str, GateList]) -> str | Non
                 return f"{name} shows {row}, {names[0]} {same}"
         if len(lists[name].items) != len(first.items):
             return f"{name} shows {len(lists[name].items)} gates, {names[0]} {len(first.items)}"
-    shares = {name: sum(row.owner == name for row in first.items) for name in names}
-    if max(shares.values()) - min(shares.values()) > 1:
-        return f"the gates are distributed unfairly: {shares}"
+    gate_counts = {name: sum(row.owner == name for row in first.items) for name in names}
+    if max(gate_counts.values()) - min(gate_counts.values()) > 1:
+        return f"the gates are distributed unfairly: {gate_counts}"
     return None
 
 

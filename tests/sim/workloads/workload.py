@@ -68,7 +68,7 @@ RUSH_EVERY_MS = 8_000
 READY_MS = 4_000
 """Nodes that start together have founded their lot and claimed its gates by then."""
 PARKS = 0.12
-"""Share of the passages after which a car does not move again. The next passage would repair a
+"""Fraction of the passages after which a car does not move again. The next passage would repair a
 wrong record, and so hide it from the final check."""
 
 
@@ -345,7 +345,7 @@ class Workload:
             self._buffer(Track(car.plate, self.gate(), event.request), event)
             self.schedule_next(car, self.leave)
             return
-        if self.rng.random() < self.cluster.options.request_share:
+        if self.rng.random() < self.cluster.options.request_fraction:
             event.happened = False
             Arrival(self, car, event).ask()
             return

@@ -156,7 +156,7 @@ def gates_of(daemon: Daemon, name: str) -> list[int]:
     return [item["gate"] for item in gates(daemon) if item["owner"] == name]
 
 
-def shares(daemon: Daemon) -> Counter[str]:
+def gate_counts(daemon: Daemon) -> Counter[str]:
     """How many gates each node serves."""
     return Counter(item["owner"] for item in gates(daemon))
 
@@ -184,7 +184,7 @@ def taken_over(daemons: Sequence[Daemon], name: str, count: int) -> list[tuple[i
     """Wait until the node of this name serves nothing and others serve everything."""
 
     def is_replaced() -> bool:
-        return not any(name in shares(daemon) for daemon in daemons)
+        return not any(name in gate_counts(daemon) for daemon in daemons)
 
     until(is_replaced, f"{daemons} see others at the gates of {name}")
     table = served_once(daemons, count)
@@ -196,7 +196,7 @@ def shared_out(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, in
     """Wait until each gate has one owner and the shares differ by at most one."""
 
     def is_fair() -> bool:
-        loads = shares(daemons[0])
+        loads = gate_counts(daemons[0])
         served = [loads[daemon.name] for daemon in daemons]
         return sum(served) == count and max(served) - min(served) <= 1
 

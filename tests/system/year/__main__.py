@@ -42,7 +42,7 @@ EXPIRY_S: Final = 30.0
 """The real time in which a node must have deleted what has expired."""
 
 HEADER: Final = (
-    "  day  members  inside    lines    marks  file MB  used MB  ann MB  bob MB  start s   real s"
+    "  day  members  inside    lines  tombstones  file MB  used MB  ann MB  bob MB  start s   real s"
     "  peaks MB"
 )
 
@@ -155,7 +155,7 @@ class Year:
         sizes = *stored[:2], month.resident_bytes, month.restarted_bytes
         print(
             f"{day + 1:5}{len(site.daemons):9}{len(self._cars.inside):8}{stored.car_lines:9}"
-            f"{stored.tombstones:9}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
+            f"{stored.tombstones:12}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
             f"{sizes[3] / 1e6:8.1f}{start_s:9.2f}{time.monotonic() - self._began_s:9.0f}"
             f"  {peaks}",
             flush=True,

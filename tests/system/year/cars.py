@@ -22,11 +22,11 @@ RUSHES: Final = OPEN[STEP - 1 :: STEP]
 """The last quarter of each step."""
 
 IN_RUSH: Final = 0.85
-"""The share of passages in the rushes."""
+"""The fraction of passages in the rushes."""
 REGULARS: Final = 0.4
-"""The share of visits by cars that come again and again."""
+"""The fraction of visits by cars that come again and again."""
 LONG_STAYS: Final = 0.005
-"""The share of visits that last up to 90 days."""
+"""The fraction of visits that last up to 90 days."""
 RESIDENTS: Final = 3
 """The first cars never leave."""
 

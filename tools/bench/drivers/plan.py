@@ -28,7 +28,7 @@ SLOW_RESPONSE_S: Final = (1, 4)
 _IS_HOLDER: Final = {True: 4, False: 1}
 _IS_MISREAD: Final = {False: 5, True: 1}
 _LATE_S: Final = {0: 6, 5: 2, 10: 1}
-"""These three map each value to its share of the drivers."""
+"""These three map each value to its weight among the drivers."""
 
 _T = TypeVar("_T")
 
@@ -159,9 +159,9 @@ def _at_next_holder(fault: Fault, drivers: list[Driver]) -> Fault:
     return Fault(fault.trouble, begin_s, begin_s + fault.end_s - fault.begin_s)
 
 
-def _dealt(rng: Random, shares: Mapping[_T, int]) -> Iterator[_T]:
+def _dealt(rng: Random, weights: Mapping[_T, int]) -> Iterator[_T]:
     """Values from a shuffled deck, so that even a short day has the given shares."""
-    deck = [value for value, count in shares.items() for _ in range(count)]
+    deck = [value for value, count in weights.items() for _ in range(count)]
     while True:
         yield from rng.sample(deck, len(deck))
 

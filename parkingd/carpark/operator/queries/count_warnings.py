@@ -22,8 +22,8 @@ CHECK_MS: Final = 5_000
 CARS_MIN: Final = 5
 """The minimum number of cars that can show that the count is wrong."""
 
-DRIFT_SHARE: Final = 0.05
-"""A count has drifted if it is wrong by this share of the spaces, or by `OLDEST_MIN` cars."""
+DRIFT_FRACTION: Final = 0.05
+"""A count has drifted if it is wrong by this fraction of the spaces, or by `OLDEST_MIN` cars."""
 
 
 class CountWarnings:
@@ -74,7 +74,7 @@ class CountWarnings:
 def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
     """The warning that cars which have left still count. It needs both unmatched exits and old
     stays. In a lot with cameras, one of the two is enough."""
-    cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_SHARE * state.metadata.spaces)))
+    cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_FRACTION * state.metadata.spaces)))
     if state.metadata.setting_event(COUNT) or min(state.inside, state.stays.visible_count) < cars:
         return
     has_unmatched = state.stays.unmatched_count >= cars

@@ -21,8 +21,8 @@ from parkingd.protocol.cluster.membership.failure_detector import FailureDetecto
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
 
-RAN_SHARE: Final = 0.5
-"""A member that sent at least this share of its heartbeats while it was not heard was running
+RAN_FRACTION: Final = 0.5
+"""A member that sent at least this fraction of its heartbeats while it was not heard was running
 behind a partition. A member that sent fewer was paused."""
 BACKLOG_MS: Final = 2_000
 """When a member that was declared dead is heard again, its old heartbeats arrive in this time."""
@@ -317,7 +317,7 @@ class Claims:
         settings = self._shared.settings
         assert member.lost_beat is not None
         ran_ms = (member.beat - member.lost_beat) * settings.heartbeat_ms
-        did_run = ran_ms >= (now.mono_ms - member.lost_ms) * RAN_SHARE
+        did_run = ran_ms >= (now.mono_ms - member.lost_ms) * RAN_FRACTION
         if not did_run and now.mono_ms - member.alive_since_ms < BACKLOG_MS:
             return  # These may be old heartbeats; newer ones with greater numbers may follow.
         member.lost_beat = None

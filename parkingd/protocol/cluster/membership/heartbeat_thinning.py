@@ -40,9 +40,9 @@ class HeartbeatThinning:
         heartbeat. Both depend on the members that are alive now."""
         shared = self._shared
         alive = shared.members.alive()
-        share = shared.settings.members_a_beat
+        fanout = shared.settings.members_a_beat
         self.every, self.watchers = 1, ()
-        if len(alive) <= share or shared.lot is None:
+        if len(alive) <= fanout or shared.lot is None:
             return
         if self._excluded_ms:
             self._expire_exclusions(now)
@@ -51,7 +51,7 @@ class HeartbeatThinning:
         count = min(shared.settings.watchers, len(alive))
         self.watchers = (*alive[place:], *alive[:place])[:count]
         if self.watchers:
-            self.every = min(ceil(len(alive) / share), BEATS_EVERY_MAX)
+            self.every = min(ceil(len(alive) / fanout), BEATS_EVERY_MAX)
 
     def on_suspected_by(self, member: Member, now: Now) -> None:
         """Record that this member has wrongly suspected this node."""

@@ -1,4 +1,4 @@
-"""The mark and the format that keep version 0.5.0 away from timetables and limits."""
+"""The guard and the format that keep version 0.5.0 away from timetables and limits."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ def test_the_hello_of_a_member_goes_before_the_record() -> None:
     a.ask(LIMIT, Change)
 
 
-def test_the_mark_survives_a_merge_with_a_later_write_of_its_register() -> None:
+def test_the_guard_survives_a_merge_with_a_later_write_of_its_register() -> None:
     stage = Stage()
     a, b = (stage.box(name, place).start() for place, name in enumerate("ab", 1))
     stage.pass_ms(6_000)
@@ -120,7 +120,7 @@ def test_restating_admission_for_an_old_member_keeps_its_hours(mode: str) -> Non
     assert len(b.lines("setting")) == 1
 
 
-def test_a_node_of_the_mode_strong_denies_cars_under_the_mark_of_a_later_version() -> None:
+def test_a_node_of_the_mode_strong_denies_cars_under_the_guard_of_a_later_version() -> None:
     (a,) = Stage().found("a", admission="strong")
     _write(a, "admission", "strong+level7")
     assert enter(a, "AB1", 1).warnings == ("unknown_admission_mode",)

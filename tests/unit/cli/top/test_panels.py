@@ -19,8 +19,8 @@ from parkingd.cli.top.layout import (
     WIDTH_MIN,
     Size,
     compose,
+    distribute,
     natural_height,
-    share,
 )
 from parkingd.cli.top.model import Compared, EventPage, Lost, Model, Moment, NoEventStream, after
 from parkingd.cli.top.panels import clock
@@ -170,7 +170,7 @@ def test_a_printed_frame_has_every_line() -> None:
 
 @pytest.mark.parametrize("room", range(9, 60))
 def test_heights_fill_the_window_and_every_panel_keeps_its_minimum(room: int) -> None:
-    given = share(room, least=(3, 3, 3), asked=(5, 9, 14))
+    given = distribute(room, least=(3, 3, 3), asked=(5, 9, 14))
     assert sum(given) == room
     assert min(given) >= 3
 

@@ -1,4 +1,4 @@
-"""Passwords, tickets, the backoff of sign-ins, and the rules for browsers."""
+"""Passwords, tokens, the backoff of sign-ins, and the rules for browsers."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from parkingd.web.http.messages import Request
 from parkingd.web.office import throttle
 from parkingd.web.office.browser_rules import forgery, to_https
 from parkingd.web.office.passwords import hash_password, is_password, weakness
+from parkingd.web.office.signed_tokens import TokenSigner
 from parkingd.web.office.throttle import Throttle
-from parkingd.web.office.tickets import Tickets
 
 ANNA = Grant("A" * 13, "anna", "attendant", True, "hash", True)
 BERT = replace(ANNA, id="B" * 13, name="bert", role="operator")
-SESSIONS = Tickets(b"secret", "session")
+SESSIONS = TokenSigner(b"secret", "session")
 
 
 def access_of(*accounts: Grant) -> Access:
@@ -51,27 +51,27 @@ def test_a_password_matches_however_its_accents_are_encoded() -> None:
     assert is_password("gru\u0308ne Schranke", hash_password("gr\u00fcne Schranke"))
 
 
-def test_a_ticket_is_valid_at_every_node_until_its_end() -> None:
-    ticket, other_node = SESSIONS.issue(ANNA, 100), Tickets(b"secret", "session")
-    assert other_node.holder(ticket, access_of(ANNA), 99) == ANNA
-    assert other_node.holder(ticket, access_of(ANNA), 100) is None
-    assert ticket != SESSIONS.issue(ANNA, 100)
+def test_a_token_is_valid_at_every_node_until_its_end() -> None:
+    token, other_node = SESSIONS.issue(ANNA, 100), TokenSigner(b"secret", "session")
+    assert other_node.holder(token, access_of(ANNA), 99) == ANNA
+    assert other_node.holder(token, access_of(ANNA), 100) is None
+    assert token != SESSIONS.issue(ANNA, 100)
 
 
 @pytest.mark.parametrize("now", [BERT, replace(ANNA, stamp="new"), replace(ANNA, secret="other")])
-def test_a_removal_a_sign_out_and_another_password_end_a_ticket(now: Grant) -> None:
+def test_a_removal_a_sign_out_and_another_password_end_a_token(now: Grant) -> None:
     assert SESSIONS.holder(SESSIONS.issue(ANNA, 100), access_of(now), 0) is None
 
 
-def test_a_changed_ticket_or_one_of_another_purpose_or_cookie_is_refused() -> None:
-    ticket = SESSIONS.issue(ANNA, 100)
+def test_a_changed_token_or_one_of_another_purpose_or_cookie_is_refused() -> None:
+    token = SESSIONS.issue(ANNA, 100)
     for wrong in (
-        ticket.replace(ANNA.id, BERT.id),
-        ticket.replace(".100.", ".900."),
-        ticket[:-1],
-        f"{ticket[:-1]}ü",
-        Tickets(b"secret", "link").issue(ANNA, 100),
-        Tickets(b"another", "session").issue(ANNA, 100),
+        token.replace(ANNA.id, BERT.id),
+        token.replace(".100.", ".900."),
+        token[:-1],
+        f"{token[:-1]}ü",
+        TokenSigner(b"secret", "link").issue(ANNA, 100),
+        TokenSigner(b"another", "session").issue(ANNA, 100),
     ):
         assert SESSIONS.holder(wrong, access_of(ANNA, BERT), 0) is None
 

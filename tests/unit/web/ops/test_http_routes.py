@@ -1,4 +1,4 @@
-"""The HTTP server with routes that take bodies and wait: framing, slow clients and shares."""
+"""The HTTP server with routes that take bodies and wait: framing, slow clients and pools."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from contextlib import ExitStack
 
 import pytest
 
-from parkingd.web.http import channel, server, shares
+from parkingd.web.http import channel, pools, server
 from parkingd.web.http.messages import Request, Response
+from parkingd.web.http.pools import ConnectionPool
 from parkingd.web.http.server import HttpServer, Route
-from parkingd.web.http.shares import Share
 from tests.support.ops_stage import ANY_PORT, Client, Reply, Running
 from tests.support.polling import until
 
@@ -29,8 +29,8 @@ class Port(Running):
     large, and any other path is refused."""
 
     def __init__(self) -> None:
-        self.lanes, self.followers = Share("lanes", 2), Share("followers", 2)
-        self.readers = Share("readers", 100)
+        self.lanes, self.followers = ConnectionPool("lanes", 2), ConnectionPool("followers", 2)
+        self.readers = ConnectionPool("readers", 100)
         self.lists_built = 0
         self._released = asyncio.Event()
         self.sockets = ExitStack()
@@ -167,7 +167,7 @@ def test_a_body_that_stops_times_out(port: Port, monkeypatch: pytest.MonkeyPatch
     assert port.send(ECHO + b"Content-Length: 9\r\n\r\nab").reply().status == 408
 
 
-def test_a_full_share_refuses_its_own_class_only(port: Port) -> None:
+def test_a_full_pool_refuses_its_own_class_only(port: Port) -> None:
     waiting = [port.follow(), port.follow()]
     refused = port.get("/poll")
     assert (refused.status, refused.headers["retry-after"]) == (503, "1")
@@ -207,7 +207,7 @@ def test_a_request_that_is_pipelined_behind_a_poll_is_served(port: Port) -> None
     assert [client.reply().body, client.reply().body] == [b"event", b"ab"]
 
 
-def test_a_slow_upload_gives_way_in_a_full_share(
+def test_a_slow_upload_gives_way_in_a_full_pool(
     port: Port, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(server, "SLOW_UPLOAD_S", 0)
@@ -240,10 +240,10 @@ def test_clients_without_a_token_displace_neither_a_lane_nor_another_host(
 
 
 def test_clients_that_do_not_read_hold_only_a_few_long_lists(port: Port) -> None:
-    clients = [port.send(LIST) for _ in range(shares.LARGE_MAX)]
-    until(lambda: len(port.readers.clients) == shares.LARGE_MAX, "all have a place")
+    clients = [port.send(LIST) for _ in range(pools.LARGE_MAX)]
+    until(lambda: len(port.readers.clients) == pools.LARGE_MAX, "all have a place")
     assert port.send(LIST).reply().status == 503
-    assert port.lists_built == shares.LARGE_SERVED_MAX
+    assert port.lists_built == pools.LARGE_SERVED_MAX
     for client in clients:
         client.socket.close()
     until(lambda: not port.readers.clients, "all have gone")
@@ -251,13 +251,13 @@ def test_clients_that_do_not_read_hold_only_a_few_long_lists(port: Port) -> None
 
 
 def test_a_list_that_gets_no_turn_is_refused_and_not_built(port: Port) -> None:
-    port.readers.large_turns = shares.Turns("long lists", 0, wait_s=0)
+    port.readers.large_turns = pools.TimedSemaphore("long lists", 0, wait_s=0)
     reply = port.send(LIST).reply()
     assert (reply.status, reply.headers["retry-after"], port.lists_built) == (503, "1", 0)
 
 
 def test_the_event_loop_runs_between_two_paced_requests() -> None:
-    pacer, order = shares.Pacer(per_s=1e12), []
+    pacer, order = pools.Pacer(per_s=1e12), []
 
     async def request() -> None:
         await pacer.wait()

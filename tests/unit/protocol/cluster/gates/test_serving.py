@@ -42,7 +42,7 @@ def epochs(box: Box) -> dict[int, int]:
     return {gate: epoch for gate, (epoch, _) in claims(box).items()}
 
 
-def shares(boxes: list[Box]) -> list[int]:
+def gate_counts(boxes: list[Box]) -> list[int]:
     """The number of gates that each node serves, in ascending order."""
     return sorted(len(serves(box)) for box in boxes)
 
@@ -256,7 +256,7 @@ def test_orphans_are_claimed_the_moment_their_owner_is_dead() -> None:
     assert {gate: epochs(a)[gate] - before[gate] for gate in left_over} == dict.fromkeys(
         left_over, 1
     )
-    assert shares([a, c]) == [3, 3]
+    assert gate_counts([a, c]) == [3, 3]
 
 
 # --- the number of gates ---------------------------------------------------------------------
@@ -265,7 +265,7 @@ def test_orphans_are_claimed_the_moment_their_owner_is_dead() -> None:
 def test_a_gate_that_is_removed_and_added_again_does_not_count_as_given_up() -> None:
     stage = Stage()
     boxes = stage.found("a", "b", gates=2)
-    wait_until(stage, lambda: shares(boxes) == [1, 1], 10_000)
+    wait_until(stage, lambda: gate_counts(boxes) == [1, 1], 10_000)
     owner, other = boxes if serves(boxes[0]) == {2} else boxes[::-1]
     before = claims(other)
     stage.holds = (Delta, PullReply)  # The owner's heartbeat overtakes the setting.
@@ -284,7 +284,7 @@ def test_a_gate_that_is_added_again_does_not_wait_for_an_owner_that_has_long_res
     """Seed 775016. Node a has that claim from its disk, and adds the gate in a partition."""
     stage = Stage()
     a, b = stage.found("a", "b", gates=4)
-    wait_until(stage, lambda: shares([a, b]) == [2, 2], 10_000)
+    wait_until(stage, lambda: gate_counts([a, b]) == [2, 2], 10_000)
     a.ask(SetGates(1, None), Change)
     stage.pass_ms(1_000)
     b.start(knows=["a"])
@@ -305,7 +305,7 @@ def test_with_fewer_gates_than_nodes_each_is_served_once_and_nothing_moves() -> 
     stage.pass_ms(20_000)
     assert claims(boxes[0]) == before
     assert gates_are_settled(boxes)
-    assert shares(boxes) == [0, 0, 1]
+    assert gate_counts(boxes) == [0, 0, 1]
 
 
 def test_added_gates_are_claimed_and_balanced() -> None:
@@ -314,7 +314,7 @@ def test_added_gates_are_claimed_and_balanced() -> None:
     boxes[1].ask(SetGates(9, None), Change)
     stage.pass_ms(100)
     assert gates_are_settled(boxes)
-    assert shares(boxes) == [3, 3, 3]
+    assert gate_counts(boxes) == [3, 3, 3]
 
 
 def test_removed_gates_are_not_served_and_admit_no_car() -> None:
@@ -339,7 +339,7 @@ def test_nodes_that_start_together_serve_every_gate_once() -> None:
         box.start(knows=names.replace(box.name, ""))
     stage.pass_ms(12_000)
     assert gates_are_settled(boxes)
-    assert shares(boxes) == [2, 2, 2, 2, 3]
+    assert gate_counts(boxes) == [2, 2, 2, 2, 3]
     assert not any(box.lines("gate_contested") for box in boxes)
 
 
@@ -355,7 +355,7 @@ def test_nodes_that_stop_together_and_start_again_serve_every_gate_once() -> Non
         box.start(knows=[other.name for other in boxes if other is not box])
     stage.pass_ms(12_000)
     assert gates_are_settled(boxes)
-    assert shares(boxes) == [2, 2, 3]
+    assert gate_counts(boxes) == [2, 2, 3]
     assert all(epoch > before[gate] for gate, epoch in epochs(boxes[0]).items())
     assert not any(box.lines("gate_contested") for box in boxes)
 
@@ -498,7 +498,7 @@ def test_wait_for_balanced_returns_after_the_last_move_to_a_new_member() -> None
     assert a.answer(handle) is None
     wait_until(stage, lambda: a.answer(handle) is not None)
     assert a.answer(handle).met
-    assert shares([a, b]) == [2, 2]
+    assert gate_counts([a, b]) == [2, 2]
 
 
 def test_an_unmet_wait_for_gates_reports_how_many_are_served() -> None:

@@ -1,11 +1,11 @@
-"""Shares: each class of clients has its own connections, so that no class can starve another.
+"""Connection pools: each class of clients has its own, so that no class can starve another.
 
-A connection is in exactly one share. It begins in the share of unidentified connections, moves to
-the share of each request that it carries, and stays there while it is idle. A full share makes room
+A connection is in exactly one pool. It begins in the pool of unidentified connections, moves to
+the pool of each request that it carries, and stays there while it is idle. A full pool makes room
 by moving an idle connection back, or by closing one that is expendable; otherwise the request is
-refused. The share of unidentified connections makes room by closing one of them.
+refused. The pool of unidentified connections makes room by closing one of them.
 
-A *large* request has a body or a response of megabytes. A share holds only a few of those, which
+A *large* request has a body or a response of megabytes. A pool holds only a few of those, which
 bounds its memory however slowly the clients read.
 """
 
@@ -20,10 +20,10 @@ from typing import Final
 from parkingd.web.http.channel import Channel
 
 LARGE_MAX: Final = 32
-"""The maximum number of large requests in one share, waiting or being served."""
+"""The maximum number of large requests in one pool, waiting or being served."""
 
 LARGE_SERVED_MAX: Final = 3
-"""The maximum number of large requests in one share whose response is being built or sent. A list
+"""The maximum number of large requests in one pool whose response is being built or sent. A list
 of 100,000 cars has 17 MB."""
 
 LARGE_WAIT_S: Final = 20.0
@@ -33,7 +33,7 @@ class Busy(Exception):
     """A request did not get its turn in time."""
 
 
-class Turns:
+class TimedSemaphore:
     """A semaphore with a timeout, which limits concurrent requests. Entering it raises Busy after a
     wait of ``wait_s``."""
 
@@ -72,7 +72,7 @@ class Pacer:
             self._next_s = loop.time() + self._interval_s
 
 
-class Share:
+class ConnectionPool:
     """The connections of one class of clients."""
 
     def __init__(self, name: str, connections_max: int, per_s: float = math.inf) -> None:
@@ -80,12 +80,12 @@ class Share:
         self.name = name
         self.connections_max = connections_max
         self.pacer = Pacer(per_s)
-        self.large_turns = Turns("long lists", LARGE_SERVED_MAX, LARGE_WAIT_S)
+        self.large_turns = TimedSemaphore("long lists", LARGE_SERVED_MAX, LARGE_WAIT_S)
         self.clients: set[Client] = set()
 
     @property
     def is_full(self) -> bool:
-        """Whether the share has reached its limit of connections."""
+        """Whether the pool has reached its limit of connections."""
         return len(self.clients) >= self.connections_max
 
     @property
@@ -93,11 +93,11 @@ class Share:
         """The number of large requests."""
         return sum(1 for each in self.clients if each.is_large)
 
-    def admit(self, client: Client, unidentified: Share) -> bool:
+    def admit(self, client: Client, unidentified: ConnectionPool) -> bool:
         """Move the connection into this class for one request. If the class is full, an idle
         connection moves to ``unidentified``, or an expendable one is closed. False if neither
         exists."""
-        if client.share is not self and self.is_full:
+        if client.pool is not self and self.is_full:
             if idle := [each for each in self.clients if each.is_idle]:
                 unidentified.force(min(idle, key=_heard_s))
             elif expendable := [each for each in self.clients if each.is_expendable]:
@@ -109,7 +109,7 @@ class Share:
 
     def force(self, client: Client) -> None:
         """Give the client a place, if necessary by closing another connection."""
-        if client.share is not self and self.is_full:
+        if client.pool is not self and self.is_full:
             self.close_one()
         client.move(self)
 
@@ -122,11 +122,11 @@ class Share:
         ).close()
 
 
-class OpenShare(Share):
+class EvictingPool(ConnectionPool):
     """A class of clients whose requests are always accepted. If the limit of connections is
     reached, another connection is closed to make room."""
 
-    def admit(self, client: Client, unidentified: Share) -> bool:
+    def admit(self, client: Client, unidentified: ConnectionPool) -> bool:
         """Give the client a place."""
         self.force(client)
         return True
@@ -134,12 +134,12 @@ class OpenShare(Share):
 
 @dataclass(eq=False, slots=True)
 class Client:
-    """One connection, as the shares see it."""
+    """One connection, as the pools see it."""
 
     channel: Channel
     host: str
     task: asyncio.Task[None] = field(init=False)
-    share: Share | None = None
+    pool: ConnectionPool | None = None
     is_new: bool = True
     """Whether the head of its first request is still incomplete."""
     is_idle: bool = True
@@ -147,7 +147,7 @@ class Client:
     is_large: bool = False
     """Whether it carries a large request."""
     expendable_from_s: float = math.inf
-    """The loop time from which this connection may be closed to make room in a full share."""
+    """The loop time from which this connection may be closed to make room in a full pool."""
 
     @property
     def is_expendable(self) -> bool:
@@ -155,13 +155,13 @@ class Client:
         client may have gone."""
         return asyncio.get_running_loop().time() >= self.expendable_from_s
 
-    def move(self, share: Share | None) -> None:
-        """Leave the present share for this one."""
-        if self.share is not None:
-            self.share.clients.remove(self)
-        self.share = share
-        if share is not None:
-            share.clients.add(self)
+    def move(self, pool: ConnectionPool | None) -> None:
+        """Leave the present pool for this one."""
+        if self.pool is not None:
+            self.pool.clients.remove(self)
+        self.pool = pool
+        if pool is not None:
+            pool.clients.add(self)
 
     def close(self) -> None:
         """Free the place at once; the connection closes when its task has ended."""
