@@ -108,7 +108,7 @@ def wire_cluster_name(cluster: str, admission: str) -> str:
 
 def is_other_admission(own: str, other: str) -> bool:
     """Whether two cluster names from the wire differ only in their admission mode."""
-    return own != other and own.removesuffix(STRONG_SUFFIX) == other.removesuffix(STRONG_MARK)
+    return own != other and own.removesuffix(STRONG_SUFFIX) == other.removesuffix(STRONG_SUFFIX)
 
 
 def source_names(config: Config) -> tuple[str, ...]:

@@ -11,8 +11,8 @@ import asyncio
 
 from parkingd.control.server import ControlServer
 from parkingd.daemon.access_feed import AccessFeed
-from parkingd.daemon.ending import Shutdown
 from parkingd.daemon.execution import MANAGER_HANDLE, EffectExecutor
+from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
 from parkingd.node.node import Node
@@ -56,7 +56,7 @@ class NodeDriver:
         devices: DeviceFeed,
         tally: Tally | None,
     ) -> None:
-        """Begin to serve, with the adapters that could be opened only after the node."""
+        """Start serving. The arguments are the adapters that need an existing node."""
         self._executor = executor
         self._control = control
         self._access = access

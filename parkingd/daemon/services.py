@@ -23,7 +23,7 @@ from parkingd.core.lot.registers import ADDRESS, TITLE
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.credentials import Credentials
 from parkingd.daemon.driver import NodeDriver
-from parkingd.daemon.ending import Shutdown
+from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.barriers.mqtt_relay import MqttCommand, without_broker
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.office import Site

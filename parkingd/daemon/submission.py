@@ -12,8 +12,8 @@ from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import Now
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.driver import NodeDriver
-from parkingd.daemon.ending import Shutdown
 from parkingd.daemon.execution import OWN_HANDLE
+from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.feed import DeviceFeed
 from parkingd.devices.notifications.service import NotificationService
 from parkingd.errors import UsageError

@@ -181,7 +181,7 @@ class Node:
         self._now = now
         for warning in stored.warnings:
             shared.warn(warning)
-        parts, self._reactions, self._readiness = wire(shared, now)
+        parts, self._mediator, self._readiness = wire(shared, now)
         self._founding = parts.founding
         self._failure_detector = parts.failure_detector
         self._claims = parts.claims
@@ -190,7 +190,7 @@ class Node:
         self._replication = parts.replication
         self._snapshots = parts.snapshots
         self._checksum_polls = parts.checksum_polls
-        self._own_id = parts.own_id
+        self._id_check = parts.id_check
         self._decommissioning = parts.decommissioning
         self._tombstone_collector = parts.tombstone_collector
         self._restamping = parts.restamping
@@ -198,15 +198,15 @@ class Node:
         self._own_goodbye = parts.own_goodbye
         self._derived_events = parts.derived_events
         self._mode_monitor = parts.mode_monitor
-        self._pausing = parts.pausing
-        self._leaving = parts.leaving
+        self._pause_recovery = parts.pause_recovery
+        self._shutdown = parts.shutdown
         self._heartbeat_sender = parts.heartbeat_sender
-        self._entering = parts.entering
+        self._gate_admission = parts.gate_admission
         self._fair_shares = parts.fair_shares
         self._consensus = parts.consensus
-        self._reports = parts.reports
+        self._status_queries = parts.status_queries
         self._warning_monitor = parts.warning_monitor
-        self._intake = parts.intake
+        self._dispatcher = parts.dispatcher
         self._waits = parts.waits
         self._handovers = parts.handovers
         self._lot_announcement = parts.lot_announcement
@@ -223,7 +223,7 @@ class Node:
         self._signs = parts.signs
         self._endpoints = parts.endpoints
         self._lanes = parts.lanes
-        self._past = parts.past
+        self._journal_sync = parts.journal_sync
         self._notifier = parts.notifier
         self._access = parts.access
         self._replica_queries = parts.replica_queries
@@ -348,12 +348,12 @@ class Node:
     def past_since_ms(self, now: Now) -> int:
         """The wall time at which the combined journal of all nodes begins. It is the same on all
         nodes."""
-        return self._past.oldest_ms(now)
+        return self._journal_sync.oldest_ms(now)
 
     @property
     def is_copying_past(self) -> bool:
         """Whether this node still waits for the journal of a member that it can reach."""
-        return bool(self._past.copying.awaited())
+        return bool(self._journal_sync.pull.awaited())
 
     @property
     def awaits_first_contact(self) -> bool:
@@ -375,7 +375,7 @@ class Node:
     @property
     def is_leaving(self) -> bool:
         """Whether a graceful leave has started. Writes are then rejected."""
-        return self._leaving.is_leaving
+        return self._shutdown.is_leaving
 
     # --- receive -------------------------------------------------------------------------
 
@@ -396,7 +396,7 @@ class Node:
         if sender.link is None:
             member.reach.published_ms = now.mono_ms
         else:
-            self._peering.reachability.heard(member, sender.link)
+            self._peering.connection_reversal.heard(member, sender.link)
         if isinstance(sender.link, Route) and sender.link.host != member.address.host:
             self._peering.heard_elsewhere(member, sender.link.host, now)
             self._schedule.invalidate_deadline()
@@ -412,7 +412,7 @@ class Node:
                 self._peering.table.check_soon()
                 self._shared.outbox.notice(Level.INFO, "member_left", member=member.name)
             case Unreachable():
-                if self._peering.reachability.receive(member, message, now):
+                if self._peering.connection_reversal.receive(member, message, now):
                     self._failure_detector.beat_wanted = True
             case _ if member.lot is None or member.lot != self.lot:
                 self._shared.counters["refused_other_lot"] += 1
@@ -423,10 +423,10 @@ class Node:
             case Pull():
                 if self._fair_shares.may_answer(message.shares):
                     self._replication.receive_pull(sender, message, now)
-                self._entering.should_retry = True
+                self._gate_admission.should_retry = True
             case PullReply():
                 self._replication.receive_reply(sender, message, now)
-                self._entering.should_retry = True
+                self._gate_admission.should_retry = True
             case Want():
                 self._replication.receive_want(sender, message)
             case SnapshotRequest():
@@ -449,9 +449,9 @@ class Node:
                 self._checksum_polls.receive_answer(sender, message)
                 self._replica_queries.receive_answer(member, message, now)
             case EnterAsk():
-                self._entering.receive_ask(sender, message, now)
+                self._gate_admission.receive_ask(sender, message, now)
             case EnterAnswer():
-                self._entering.receive_answer(message, now)
+                self._gate_admission.receive_answer(message, now)
             case DelegatedRequest():
                 if (accepted := self._delegation.accept(sender, message, now)) is not None:
                     self.submit(*accepted, now)
@@ -464,7 +464,7 @@ class Node:
             case PastAsk() | PastChanges() | PastWant() | PastPage() | PastPush() | PastAck():
                 if isinstance(message, PastPush):
                     shared.journal.gate_cars().note(message.lines)
-                self._past.receive(member, sender.link, message, now)
+                self._journal_sync.receive(member, sender.link, message, now)
             case _:
                 assert_never(message)
 
@@ -514,8 +514,8 @@ class Node:
         if sender.name in self._peering.outdated:
             return  # It must count as silent, so that its gates fail over.
         self._failure_detector.heard_unknown_node(sender, now)
-        if isinstance(message, Pull) and not self._own_id.is_sure:  # The disk may be rolled back.
-            self._own_id.on_context(sender.name, from_wire(message.context))
+        if isinstance(message, Pull) and not self._id_check.is_sure:  # The disk may be rolled back.
+            self._id_check.on_context(sender.name, from_wire(message.context))
         host = sender.link.host if isinstance(sender.link, Route) else None
         is_elsewhere = known is not None and host not in (None, known.address.host)
         if known is not None and not is_elsewhere:
@@ -604,7 +604,9 @@ class Node:
     ) -> None:
         if isinstance(command, AskToEnter):
             read_ms = self._lanes.requests.read_ms(command, arrived_ms, now)
-            command = replace(self._entering.with_plate_to_judge(command, now), read_ms=read_ms)
+            command = replace(
+                self._gate_admission.with_plate_to_judge(command, now), read_ms=read_ms
+            )
         if isinstance(command, LaneCommand):
             _, command, _ = self._delegation.watch((handle, command, deadline_ms))
         # Except for an `enter`, the node that has the client opens: it may know that the id is old.
@@ -617,15 +619,15 @@ class Node:
             case CheckDevice(gate=gate):
                 self._lanes.checks.on_request(handle, gate, deadline_ms, now)
             case AskToEnter():
-                self._entering.on_request(handle, command, deadline_ms, now)
+                self._gate_admission.on_request(handle, command, deadline_ms, now)
             case ReadStatus():
-                past = self._past.copying.state()
-                status = self._reports.status(
+                past = self._journal_sync.pull.state()
+                status = self._status_queries.status(
                     now, synced=self.is_synced(), ready=self.is_ready(), past=past
                 )
                 self._shared.outbox.reply(handle, status)
             case ReadMembers():
-                self._shared.outbox.reply(handle, self._reports.members(now))
+                self._shared.outbox.reply(handle, self._status_queries.members(now))
             case ReadReplicas():
                 self._replica_queries.ask(handle, deadline_ms, now)
             case ReadCameras(name=name):
@@ -642,9 +644,9 @@ class Node:
                 self._waits.add(handle, command, deadline_ms)
             case Leave(by=by):
                 self._access.actions.add(ActionTaken("leave", by), now)
-                self._leaving.begin(handle, now, may_mint=self._readiness.may_mint(now))
+                self._shutdown.begin(handle, now, may_mint=self._readiness.may_mint(now))
             case _:
-                self._intake.on_request(handle, command, deadline_ms, now)
+                self._dispatcher.on_request(handle, command, deadline_ms, now)
 
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
         """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
@@ -656,8 +658,8 @@ class Node:
             if track is not None:
                 tracks.append(watch((handle, track, deadline_ms)))
         if tracks:
-            self._intake.on_tracks(tracks, now)
-        if self._intake.waiting or self._entering.waiting or self._shared.is_strong:
+            self._dispatcher.on_tracks(tracks, now)
+        if self._dispatcher.waiting or self._gate_admission.waiting or self._shared.is_strong:
             self._schedule.wake()
         else:  # The replies wait for the disk, and no timer is needed.
             self._schedule.may_have_effects = True
@@ -676,8 +678,8 @@ class Node:
         """Apply the rules for requests whose clients may have given up (`late_requests`) to every
         queue."""
         self._schedule.wake()
-        self._intake.on_late(is_late, now)
-        self._entering.on_late(is_late)
+        self._dispatcher.on_late(is_late, now)
+        self._gate_admission.on_late(is_late)
         self._delegation.on_late(is_late, now)
         self._consensus.on_late(is_late, now)
 
@@ -695,9 +697,9 @@ class Node:
                 self._observe_disk(fact, now)
             case StorageDamaged() | StorageRebuilt():
                 self._damage_repair.observe(fact)
-                self._past.on_database_replaced(now)
+                self._journal_sync.on_database_replaced(now)
             case PastDone():
-                self._past.on_done(fact, now)
+                self._journal_sync.on_done(fact, now)
             case MachineWarnings(kinds=kinds, warnings=warnings):
                 shared.replace_warnings(kinds, warnings)
             case MachineNotice(notice=notice):
@@ -740,7 +742,7 @@ class Node:
                 if shared.is_quorum_lost:
                     self._gates.on_recovery(now)
                 self._consensus.on_response(fact, now)
-                self._entering.should_retry = True
+                self._gate_admission.should_retry = True
                 self._gates.on_quorum_response()
             case ConsultFailed():
                 self._consensus.on_failure(fact, now)
@@ -752,21 +754,23 @@ class Node:
         shared.replica.persisted(token, own_seq)
         lines = shared.journal.persisted(token)
         shared.outbox.occurrences += lines
-        self._past.push.on_durable(lines, now)
+        self._journal_sync.push.on_durable(lines, now)
         self._notifier.arrivals.on_lines(lines, now)
         self._replication.publish_durable(now)
         shared.replies.release()
-        self._entering.should_retry = True
+        self._gate_admission.should_retry = True
         self._snapshots.server.serve_waiting()
-        self._reactions.ask_for_snapshot(now)
+        self._mediator.ask_for_snapshot(now)
         if own_seq and not shared.replica.is_join_known:
             self._replication.pull_all()
 
     def _observe_failure(self, fact: ConnectionFailed, now: Now) -> None:
         self._peering.table.failed(fact)
-        reachability = self._peering.reachability
-        reachability.failed(fact.address)
-        if fact.failure is LinkFailure.REFUSED and reachability.is_refusal_evidence(fact.address):
+        connection_reversal = self._peering.connection_reversal
+        connection_reversal.failed(fact.address)
+        if fact.failure is LinkFailure.REFUSED and connection_reversal.is_refusal_evidence(
+            fact.address
+        ):
             self._failure_detector.refused(fact.address, now)
         elif fact.failure is LinkFailure.OTHER_ADMISSION:
             self._founding.on_admission_mismatch(fact.address, now)
@@ -797,7 +801,7 @@ class Node:
         shared = self._shared
         self._decide_own_id(now)
         for member, before in self._failure_detector.check(now):
-            self._reactions.on_state_changed(member, before, now)
+            self._mediator.on_state_changed(member, before, now)
         self._peering.tick(now)
         if shared.replica.lot is None and self._peering.table.in_handshake(now):
             self._founding.wait_for_handshake(now)
@@ -819,42 +823,43 @@ class Node:
         self._consensus.tick(now)
         self._drop_abandoned(now)
         self._perform_due_copies(now)
-        if self._entering.waiting:
-            self._entering.retry_pending(now)
+        if self._gate_admission.waiting:
+            self._gate_admission.retry_pending(now)
         self._delegation.tick(now)
-        if self._leaving.is_leaving:
-            self._leaving.tick(now)
+        if self._shutdown.is_leaving:
+            self._shutdown.tick(now)
         self._heartbeat_sender.tick(now)
         if now.mono_ms >= self._next_housekeeping_ms:
             self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
             self._housekeep(now)
         self._catch_up_count(now)
-        if self._intake.pages:
-            self._intake.send_pages()
+        if self._dispatcher.pages:
+            self._dispatcher.send_pages()
         self._access.revocations.tick(now)
         if self._checksum_polls.pending:
             self._checksum_polls.tick(now)
         self._replica_queries.tick(now)
 
     def _deadlines_ms(self) -> Iterator[int]:
-        yield from (deadline_ms for _, _, deadline_ms in self._intake.waiting)
-        yield from (car.deadline_ms for car in self._entering.waiting)
+        yield from (deadline_ms for _, _, deadline_ms in self._dispatcher.waiting)
+        yield from (car.deadline_ms for car in self._gate_admission.waiting)
 
     def _decide_own_id(self, now: Now) -> None:
-        """Take a new replica id if one is due. This must precede all sending: see `OwnId.tick`."""
+        """Take a new replica id if one is due. This must precede all sending: see
+        `ReplicaIdCheck.tick`."""
         if self._snapshots.is_joining:
             return
         self._check_peers_replied(now)
-        if self._own_id.tick(now, has_waited=self._founding.has_waited(now)):
+        if self._id_check.tick(now, has_waited=self._founding.has_waited(now)):
             self._founding.tick(now, is_receiving=self._snapshots.is_receiving)
             self._own_level.tick(now)
-            self._reactions.on_replica_renewed(now)
+            self._mediator.on_replica_renewed(now)
 
     def _check_peers_replied(self, now: Now) -> None:
         """Check whether every reachable node has reported what it knows of this replica id."""
         is_any_silent = not self._readiness.is_discovered or self._peering.table.is_any_silent
         if not is_any_silent or self._founding.has_waited(now):
-            self._own_id.on_discovery_done()
+            self._id_check.on_discovery_done()
 
     def _record_pending(self, now: Now) -> None:
         """Record the stays of an abandoned lot again, as soon as this node may create events."""
@@ -865,11 +870,11 @@ class Node:
     def _tick_gates(self, now: Now) -> None:
         """The gate work, which is suspended while a snapshot is joined."""
         if self._gates.is_stopped:
-            self._pausing.resume(now)
+            self._pause_recovery.resume(now)
         self._gates.tick(now)
-        self._entering.should_retry |= self._gates.has_changed
+        self._gate_admission.should_retry |= self._gates.has_changed
         self._gates.has_changed = False
-        self._entering.query_owners(now)
+        self._gate_admission.query_owners(now)
 
     def _catch_up_count(self, now: Now) -> None:
         if self.state.is_count_behind and not self._snapshots.is_joining:
@@ -899,7 +904,7 @@ class Node:
             keep_guard(self._shared, self._readiness.may_mint_unprompted, now)
             self._own_goodbye.tick(now)
             self._access.housekeep(now)
-            self._intake.exit_queue.tick(now)
+            self._dispatcher.exit_queue.tick(now)
             self._derived_events.tick(now)
             self._mode_monitor.tick(now)
             self._signs.tick(now)
@@ -907,7 +912,7 @@ class Node:
             self._lanes.housekeep(now)
             self._device_exchange.tick(now)
             self._shared.journal.summarize_denials(now)
-            self._past.tick(now)
+            self._journal_sync.tick(now)
             self._notifier.tick(self._warning_monitor.poll(now), now)
             self._open_faults.registers.record(now)
 
@@ -919,12 +924,12 @@ class Node:
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
         if gap_ms > self.settings.pause_guard_ms:
-            self._pausing.on_pause(gap_ms, now)
+            self._pause_recovery.on_pause(gap_ms, now)
             if self.state.metadata.is_likely:
                 self._shared.journal.recount(now)
             self._founding.on_pause(gap_ms)
             self._delegation.on_pause(now)
-            self._past.copying.on_pause(gap_ms)
+            self._journal_sync.pull.on_pause(gap_ms)
             self._on_late(self._late_requests.after_pause(gap_ms, now), now)
 
     def is_joined(self) -> bool:
@@ -935,7 +940,7 @@ class Node:
     def is_idle(self) -> bool:
         """Whether there are no effects to take, and the next deadline is the same as before. This
         holds after most heartbeats."""
-        return self._schedule.is_idle and not (self._intake.waiting or self._waits.waiting)
+        return self._schedule.is_idle and not (self._dispatcher.waiting or self._waits.waiting)
 
     @property
     def can_defer_effects(self) -> bool:
@@ -947,9 +952,9 @@ class Node:
             or replica.has_minted
             or replica.state.metadata.changed
             or replication.has_plans
-            or self._entering.waiting
+            or self._gate_admission.waiting
             or self._lanes.next_deadline(self._now.mono_ms) is not None
-            or self._intake.waiting
+            or self._dispatcher.waiting
             or self._waits.waiting
         )
 
@@ -964,16 +969,16 @@ class Node:
 
     def take_effects(self) -> Effects:
         """The effects accumulated since the last call, in execution order."""
-        if not (self._schedule.may_have_effects or self._intake.waiting or self._waits.waiting):
+        if not (self._schedule.may_have_effects or self._dispatcher.waiting or self._waits.waiting):
             return NOTHING
         self._schedule.may_have_effects = False
         if not self._lot_announcement.is_current():
             self._lot_announcement.send(self._now)
-        if self._intake.waiting:
-            self._intake.retry(self._now)
-        if self._entering.should_retry:
-            self._entering.retry_pending(self._now)
-        self._past.copying.take_if_covered(self._now)
+        if self._dispatcher.waiting:
+            self._dispatcher.retry(self._now)
+        if self._gate_admission.should_retry:
+            self._gate_admission.retry_pending(self._now)
+        self._journal_sync.pull.take_if_covered(self._now)
         if self._waits.waiting:
             self._waits.check(self._now)
         if self._shared.is_strong:
@@ -997,7 +1002,7 @@ class Node:
         replica.state.finish_erasures()
         lines, moved, erased, before_ms = journal.take()
         batch = replica.take_batch(lines, moved, erased, before_ms)
-        census = self._past.copying.census(self._now)
+        census = self._journal_sync.pull.census(self._now)
         batch = batch._replace(may_lack_cars=self._damage_repair.may_lack_cars, census=census)
         journal.submitted(batch.token, lines)
         return batch

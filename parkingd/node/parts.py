@@ -1,16 +1,16 @@
-"""The parts of one node. `wiring` creates them; `node`, `reactions` and `readiness` use them."""
+"""The parts of one node. `wiring` creates them; `node`, `mediator` and `readiness` use them."""
 
 from __future__ import annotations
 
 from parkingd.carpark.access.control import AccessControl
-from parkingd.carpark.admission.entering import Entering
 from parkingd.carpark.admission.fair_shares import FairShares
+from parkingd.carpark.admission.gate_admission import GateAdmission
 from parkingd.carpark.admission.local import LocalAdmission
-from parkingd.carpark.device_status.contacts import Contacts
+from parkingd.carpark.device_status.contacts import DeviceContacts
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import ReportExchange
 from parkingd.carpark.device_status.machines import Machines
-from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.device_status.signs import Signs
 from parkingd.carpark.health.openings import Openings
 from parkingd.carpark.lanes.lanes import Lanes
@@ -20,7 +20,7 @@ from parkingd.carpark.operator.queries.gate_rows import GateRows
 from parkingd.carpark.operator.queries.mode_monitor import ModeMonitor
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.carpark.operator.queries.replicas import ReplicaQueries
-from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.carpark.operator.queries.waits import Waits
 from parkingd.carpark.operator.queries.warning_monitor import WarningMonitor
 from parkingd.carpark.readings.late_readings import LateReadings
@@ -33,31 +33,31 @@ from parkingd.carpark.reconcile.disputed_passages import DisputedPassages
 from parkingd.carpark.reconcile.disputed_rereads import DisputedRereads
 from parkingd.carpark.reconcile.restamping import Restamping
 from parkingd.carpark.routing.delegation import Delegation
-from parkingd.carpark.routing.intake import Intake
+from parkingd.carpark.routing.dispatcher import RequestDispatcher
 from parkingd.protocol.cluster.gates.claims import Claims
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import GracefulShutdown
 from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
-from parkingd.protocol.cluster.lifecycle.leaving import Leaving
 from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
-from parkingd.protocol.cluster.lifecycle.pausing import Pausing
+from parkingd.protocol.cluster.lifecycle.pause_recovery import PauseRecovery
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
-from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.history.journal_sync.sync import JournalSync
 from parkingd.protocol.identity.handover import Handovers
-from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.identity.replica_id_check import ReplicaIdCheck
 from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.snapshots import SnapshotReceiver
 from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 
 
@@ -68,14 +68,14 @@ class Parts:
     founding: Founding
     lot_merge: LotMerge
     lot_announcement: LotAnnouncement
-    own_id: OwnId
+    id_check: ReplicaIdCheck
     handovers: Handovers
     failure_detector: FailureDetector
     claims: Claims
-    gates: Gates
+    gates: GateOwnership
     peering: Peering
     replication: Replication
-    snapshots: Snapshots
+    snapshots: SnapshotReceiver
     damage_repair: DamageRepair
     decommissioning: Decommissioning
     tombstone_collector: TombstoneCollector
@@ -84,19 +84,19 @@ class Parts:
     checksum_polls: ChecksumPolls
     divergence: Divergence
     access: AccessControl
-    past: PastExchange
-    pausing: Pausing
+    journal_sync: JournalSync
+    pause_recovery: PauseRecovery
     own_goodbye: OwnGoodbye
-    leaving: Leaving
+    shutdown: GracefulShutdown
     own_level: OwnLevel
     heartbeat_sender: HeartbeatSender
     consensus: Consensus
     local_admission: LocalAdmission
     fair_shares: FairShares
-    entering: Entering
+    gate_admission: GateAdmission
     device_exchange: ReportExchange
-    device_contacts: Contacts
-    device_overview: Overview
+    device_contacts: DeviceContacts
+    device_overview: DeviceOverview
     open_faults: OpenFaults
     machines: Machines
     openings: Openings
@@ -105,11 +105,11 @@ class Parts:
     signs: Signs
     notifier: Notifier
     gate_rows: GateRows
-    reports: Reports
+    status_queries: StatusQueries
     replica_queries: ReplicaQueries
     office: OfficeQueries
     warning_monitor: WarningMonitor
-    intake: Intake
+    dispatcher: RequestDispatcher
     delegation: Delegation
     derived_events: DerivedEvents
     mode_monitor: ModeMonitor

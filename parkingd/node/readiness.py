@@ -117,21 +117,21 @@ class Readiness:
         parts = self._parts
         alone = self.is_discovered and not parts.shared.members.alive()
         ready = self._has_caught_up() or (alone and parts.shared.lot is not None)
-        is_ending = parts.leaving.is_leaving or parts.shared.is_yielding
+        is_ending = parts.shutdown.is_leaving or parts.shared.is_yielding
         return ready and not is_ending and not parts.snapshots.is_joining
 
     def may_mint(self, now: Now) -> bool:
         """Whether this node may create events. A node that serves gates does not wait for a member
         to store its join event, because no other node would decide for the cars at those gates."""
         parts = self._parts
-        if parts.snapshots.is_joining or not parts.own_id.is_sure or parts.shared.is_yielding:
+        if parts.snapshots.is_joining or not parts.id_check.is_sure or parts.shared.is_yielding:
             return False
         return self._has_joined(now) or (parts.shared.has_lot and bool(parts.gates.served()))
 
     def _has_joined(self, now: Now) -> bool:
         """Whether this node has a lot, and no longer waits for a member to store its join."""
         parts = self._parts
-        is_overdue = self._is_exchange_overdue or parts.own_id.has_deferred
+        is_overdue = self._is_exchange_overdue or parts.id_check.has_deferred
         return parts.founding.may_mint(now) or (is_overdue and parts.shared.has_lot)
 
     def may_know_requests(self) -> bool:
@@ -141,7 +141,7 @@ class Readiness:
 
     def may_mint_unprompted(self, now: Now) -> bool:
         """Whether this node may create events that no client requested."""
-        return not self._parts.leaving.is_leaving and self.may_mint(now)
+        return not self._parts.shutdown.is_leaving and self.may_mint(now)
 
     def may_claim(self, now: Now) -> bool:
         """Whether this node may claim gates: after one exchange with a member.

@@ -35,18 +35,18 @@ class Schedule:
         """The only possible deadlines while `_is_busy` is false."""
         self._joining: tuple[NextDeadline, ...] = (
             *peers,
-            parts.entering.next_deadline,
+            parts.gate_admission.next_deadline,
             parts.snapshots.next_deadline,
-            parts.leaving.next_deadline,
+            parts.shutdown.next_deadline,
             parts.checksum_polls.next_deadline,
             parts.replica_queries.next_deadline,
             parts.waits.next_deadline,
             parts.access.revocations.next_deadline,
             parts.founding.next_deadline,
-            parts.intake.next_deadline,
+            parts.dispatcher.next_deadline,
             parts.delegation.next_deadline,
             self._mint_deadline,
-            parts.own_id.next_deadline,
+            parts.id_check.next_deadline,
             parts.consensus.next_deadline,
         )
         """The deadlines while a snapshot is joined: gate work is suspended then."""
@@ -96,9 +96,9 @@ class Schedule:
         parts = self._parts
         replica, snapshots = parts.shared.replica, parts.snapshots
         return bool(
-            parts.entering.waiting
-            or parts.intake.waiting
-            or parts.intake.pages
+            parts.gate_admission.waiting
+            or parts.dispatcher.waiting
+            or parts.dispatcher.pages
             or parts.delegation.delegated
             or parts.waits.waiting
             or parts.access.revocations.waiting
@@ -106,14 +106,14 @@ class Schedule:
             or parts.replica_queries.refreshes
             or snapshots.receiving is not None
             or snapshots.server.serving
-            or parts.leaving.is_leaving
+            or parts.shutdown.is_leaving
             or parts.shared.is_strong
             or replica.lot is None
             or replica.pending
-            or not parts.own_id.is_sure
+            or not parts.id_check.is_sure
         )
 
     def _mint_deadline(self, now_ms: int) -> int | None:
         parts = self._parts
-        waits = parts.shared.replica.pending or not parts.own_id.is_sure
+        waits = parts.shared.replica.pending or not parts.id_check.is_sure
         return parts.founding.mint_deadline(now_ms) if waits else None

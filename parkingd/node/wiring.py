@@ -3,22 +3,22 @@
 from __future__ import annotations
 
 from parkingd.carpark.access.control import AccessControl
-from parkingd.carpark.admission.arrivals import Arrivals
-from parkingd.carpark.admission.entering import Entering
+from parkingd.carpark.admission.gate_admission import GateAdmission
 from parkingd.carpark.admission.local import LocalAdmission
 from parkingd.carpark.admission.modes import AdmissionMode
+from parkingd.carpark.admission.repeated_enters import RepeatedEnters
 from parkingd.carpark.admission.strong import StrongAdmission
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings
-from parkingd.carpark.device_status.contacts import Contacts
+from parkingd.carpark.device_status.contacts import DeviceContacts
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import ReportExchange
 from parkingd.carpark.device_status.machines import Machines
-from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.device_status.signs import Signs
 from parkingd.carpark.health.member_warnings import MemberWarnings
 from parkingd.carpark.health.openings import Openings
 from parkingd.carpark.health.site import SiteHealth
-from parkingd.carpark.lanes.broadcasts import Turns
+from parkingd.carpark.lanes.broadcasts import BroadcastTurns
 from parkingd.carpark.lanes.lanes import Lanes
 from parkingd.carpark.notifications.notifier import Notifier
 from parkingd.carpark.operator.erasure import SpellingErasure
@@ -26,7 +26,7 @@ from parkingd.carpark.operator.queries.gate_rows import GateRows
 from parkingd.carpark.operator.queries.mode_monitor import ModeMonitor
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.carpark.operator.queries.replicas import ReplicaQueries
-from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.carpark.operator.queries.waits import Waits
 from parkingd.carpark.operator.queries.warning_monitor import WarningMonitor
 from parkingd.carpark.readings.late_readings import LateReadings
@@ -39,80 +39,80 @@ from parkingd.carpark.reconcile.disputed_passages import DisputedPassages
 from parkingd.carpark.reconcile.disputed_rereads import DisputedRereads
 from parkingd.carpark.reconcile.restamping import Restamping
 from parkingd.carpark.routing.delegation import Delegation
-from parkingd.carpark.routing.intake import Intake
+from parkingd.carpark.routing.dispatcher import RequestDispatcher
 from parkingd.core.time.ids import Now
+from parkingd.node.mediator import Mediator
 from parkingd.node.parts import Parts
-from parkingd.node.reactions import Reactions
 from parkingd.node.readiness import Readiness
 from parkingd.protocol.api.settings import LOCAL, STRONG
 from parkingd.protocol.cluster.gates.claims import Claims
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.founding import Founding
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import GracefulShutdown
 from parkingd.protocol.cluster.lifecycle.heartbeat_sender import HeartbeatSender
-from parkingd.protocol.cluster.lifecycle.leaving import Leaving
 from parkingd.protocol.cluster.lifecycle.lot_announcement import LotAnnouncement
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.cluster.lifecycle.own_level import OwnLevel
-from parkingd.protocol.cluster.lifecycle.pausing import Pausing
-from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.lifecycle.pause_recovery import PauseRecovery
+from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.alarm_registers import AlarmRegisters
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
-from parkingd.protocol.history.past_exchange.exchange import PastExchange
+from parkingd.protocol.history.journal_sync.sync import JournalSync
 from parkingd.protocol.identity.handover import Handovers
-from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.identity.replica_id_check import ReplicaIdCheck
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replication.checksum_polls import ChecksumPolls
 from parkingd.protocol.replication.damage_repair import DamageRepair
 from parkingd.protocol.replication.decommissioning import Decommissioning
 from parkingd.protocol.replication.divergence import Divergence
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.snapshots import SnapshotReceiver
 from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 
 
-def wire(shared: NodeContext, now: Now) -> tuple[Parts, Reactions, Readiness]:
+def wire(shared: NodeContext, now: Now) -> tuple[Parts, Mediator, Readiness]:
     """Returns the parts, their mediator and the readiness checks."""
     parts = Parts()
     parts.shared = shared
-    reactions = Reactions(parts)
+    mediator = Mediator(parts)
     readiness = Readiness(parts)
-    _wire_membership(parts, reactions, readiness, now)
-    _wire_replication(parts, reactions, readiness, now)
+    _wire_membership(parts, mediator, readiness, now)
+    _wire_replication(parts, mediator, readiness, now)
     _wire_lifecycle(parts, readiness, now)
     _wire_recording(parts, readiness)
     _wire_devices(parts, readiness)
     _wire_admission(parts, readiness)
     _wire_reports(parts, readiness, now)
     _wire_requests(parts, readiness, now)
-    return parts, reactions, readiness
+    return parts, mediator, readiness
 
 
-def _wire_membership(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+def _wire_membership(parts: Parts, mediator: Mediator, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
     parts.founding = Founding(shared, now)
     parts.lot_merge = LotMerge(shared, readiness.may_mint_unprompted)
-    parts.own_id = OwnId(shared)
+    parts.id_check = ReplicaIdCheck(shared)
     parts.failure_detector = FailureDetector(shared, now)
     parts.claims = Claims(shared, parts.failure_detector)
-    parts.gates = Gates(
+    parts.gates = GateOwnership(
         shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
     )
-    parts.peering = Peering(shared, reactions, now)
+    parts.peering = Peering(shared, mediator, now)
     parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
 
 
-def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, now: Now) -> None:
+def _wire_replication(parts: Parts, mediator: Mediator, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
-    parts.replication = Replication(shared, reactions)
+    parts.replication = Replication(shared, mediator)
     parts.decommissioning = Decommissioning(shared, readiness.may_mint_unprompted)
     parts.tombstone_collector = TombstoneCollector(shared, readiness.may_mint_unprompted)
     parts.restamping = Restamping(shared, readiness.may_mint_unprompted)
-    parts.snapshots = Snapshots(shared, reactions, readiness.may_mint)
+    parts.snapshots = SnapshotReceiver(shared, mediator, readiness.may_mint)
     replay = LogReplay(shared.replica)
     parts.damage_repair = DamageRepair(shared, parts.snapshots, replay)
     parts.consensus = Consensus(
@@ -127,22 +127,24 @@ def _wire_replication(parts: Parts, reactions: Reactions, readiness: Readiness, 
 
 def _wire_lifecycle(parts: Parts, readiness: Readiness, now: Now) -> None:
     shared = parts.shared
-    parts.pausing = Pausing(shared, parts.failure_detector, parts.gates, parts.replication)
+    parts.pause_recovery = PauseRecovery(
+        shared, parts.failure_detector, parts.gates, parts.replication
+    )
     parts.own_level = OwnLevel(shared, readiness.may_mint_unprompted)
     parts.own_goodbye = OwnGoodbye(shared, readiness.may_mint_unprompted)
-    parts.past = PastExchange(
+    parts.journal_sync = JournalSync(
         shared, lambda: parts.snapshots.is_joining, parts.replication.pull_soon, now
     )
-    parts.leaving = Leaving(
+    parts.shutdown = GracefulShutdown(
         shared,
         parts.replication,
         parts.gates,
         parts.decommissioning,
         parts.own_goodbye,
-        parts.past.push,
+        parts.journal_sync.push,
     )
     parts.heartbeat_sender = HeartbeatSender(
-        shared, parts.failure_detector, parts.claims, parts.gates, parts.leaving, now
+        shared, parts.failure_detector, parts.claims, parts.gates, parts.shutdown, now
     )
 
 
@@ -171,20 +173,20 @@ def _wire_devices(parts: Parts, readiness: Readiness) -> None:
     parts.open_faults = OpenFaults(shared, AlarmRegisters(shared, readiness.may_mint_unprompted))
     parts.machines = Machines(shared, parts.device_exchange, parts.open_faults)
     parts.endpoints = Endpoints(shared, parts.device_exchange, parts.open_faults)
-    parts.device_contacts = Contacts(shared, parts.device_exchange)
+    parts.device_contacts = DeviceContacts(shared, parts.device_exchange)
     parts.openings = Openings(shared, parts.open_faults)
     quality = parts.device_contacts.quality
-    turns = Turns(shared, parts.gates, readiness.may_claim)
+    turns = BroadcastTurns(shared, parts.gates, readiness.may_claim)
     parts.lanes = Lanes(shared, parts.endpoints, quality, parts.openings, readiness.is_ready, turns)
 
 
 def _wire_admission(parts: Parts, readiness: Readiness) -> None:
     shared = parts.shared
-    arrivals = Arrivals(shared, parts.rereads, parts.waiting_cars)
+    arrivals = RepeatedEnters(shared, parts.rereads, parts.waiting_cars)
     local = LocalAdmission(shared, parts.replication.pull, parts.gates.claimants, parts.own_goodbye)
     parts.local_admission, parts.fair_shares = local, local.fair_shares
     modes: dict[str, AdmissionMode] = {LOCAL: local, STRONG: StrongAdmission(shared)}
-    parts.entering = Entering(
+    parts.gate_admission = GateAdmission(
         shared,
         parts.gates,
         modes,
@@ -200,27 +202,29 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
     machines, faults = parts.machines, parts.open_faults
     cameras = CameraWarnings(shared, parts.device_exchange, machines, faults)
-    parts.device_overview = Overview(shared, parts.device_exchange, parts.endpoints, cameras)
-    attendance = Attendance(shared, parts.peering.book, now)
+    parts.device_overview = DeviceOverview(shared, parts.device_exchange, parts.endpoints, cameras)
+    expected_members = ExpectedMembers(shared, parts.peering.book, now)
     members = MemberWarnings(
-        shared, attendance, parts.failure_detector, machines, parts.endpoints, faults
+        shared, expected_members, parts.failure_detector, machines, parts.endpoints, faults
     )
-    parts.reports = Reports(
+    parts.status_queries = StatusQueries(
         shared,
         members,
-        SiteHealth(shared, attendance, parts.device_overview, machines, parts.openings, faults),
-        attendance,
+        SiteHealth(
+            shared, expected_members, parts.device_overview, machines, parts.openings, faults
+        ),
+        expected_members,
         parts.gate_rows,
         parts.fair_shares,
         parts.device_overview,
         readiness.may_be_catching_up,
-        lambda: parts.consensus.majority(parts.intake.exit_queue.count),
+        lambda: parts.consensus.majority(parts.dispatcher.exit_queue.count),
         now,
     )
-    parts.replica_queries = ReplicaQueries(shared, attendance)
+    parts.replica_queries = ReplicaQueries(shared, expected_members)
     parts.office = OfficeQueries(
         shared,
-        parts.reports,
+        parts.status_queries,
         parts.gate_rows,
         parts.device_overview,
         parts.device_exchange,
@@ -231,15 +235,15 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
         parts.endpoints,
         readiness.is_ready,
         lambda gate: parts.gates.served_under(gate) is not None,
-        parts.reports.lot,
+        parts.status_queries.lot,
     )
     parts.warning_monitor = WarningMonitor(
-        shared, parts.gate_rows, parts.reports, parts.past.is_storing, now
+        shared, parts.gate_rows, parts.status_queries, parts.journal_sync.is_storing, now
     )
     parts.notifier = Notifier(
         shared, parts.device_exchange, faults, readiness.is_ready, members.is_cut_off, now
     )
-    parts.checksum_polls = ChecksumPolls(shared, attendance.states)
+    parts.checksum_polls = ChecksumPolls(shared, expected_members.states)
     parts.divergence = Divergence(shared, parts.checksum_polls, parts.snapshots)
 
 
@@ -253,16 +257,16 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         readiness.may_mint_unprompted,
         readiness.is_ready,
     )
-    parts.intake = Intake(
+    parts.dispatcher = RequestDispatcher(
         shared,
         access=parts.access,
         consensus=parts.consensus,
         lanes=parts.lanes.requests,
         decommissioning=parts.decommissioning,
-        leaving=parts.leaving,
+        shutdown=parts.shutdown,
         recording=parts.recording,
         passages=parts.passages,
-        reports=parts.reports,
+        status_queries=parts.status_queries,
         rereads=parts.rereads,
         checksum_polls=parts.checksum_polls,
         snapshots=parts.snapshots,
@@ -271,9 +275,15 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         may_know_requests=readiness.may_know_requests,
         may_lack_events=readiness.may_lack_events,
     )
-    parts.handovers = Handovers(shared, parts.intake.exit_queue, readiness.may_mint_unprompted, now)
+    parts.handovers = Handovers(
+        shared, parts.dispatcher.exit_queue, readiness.may_mint_unprompted, now
+    )
     parts.delegation = Delegation(shared, parts.lanes.requests, now)
     parts.spelling_erasure = SpellingErasure(shared, readiness.may_mint_unprompted)
     parts.waits = Waits(
-        shared, parts.gate_rows, readiness.is_synced, readiness.is_ready, parts.past.copying.state
+        shared,
+        parts.gate_rows,
+        readiness.is_synced,
+        readiness.is_ready,
+        parts.journal_sync.pull.state,
     )

@@ -47,8 +47,8 @@ GONE: Final = (DEAD, LEFT)
 
 @dataclass(slots=True)
 class Reach:
-    """Which ports of a member's address work: see `membership.reachability`. All times are local
-    monotonic milliseconds."""
+    """Which ports of a member's address work: see `membership.connection_reversal`. All times are
+    local monotonic milliseconds."""
 
     since_ms: int = 0
     """When the member got this address."""

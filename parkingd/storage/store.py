@@ -57,12 +57,12 @@ from parkingd.protocol.values.past import (
 )
 from parkingd.storage.backup.backup import Backups, OnBackup, damaged
 from parkingd.storage.damage.rebuild import build_from_memory
-from parkingd.storage.damage.succession import open_latest, renew, unusable
+from parkingd.storage.damage.replica_ids import open_latest, renew, unusable
 from parkingd.storage.disk.background_pace import BackgroundPace, is_long
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.disk.failures import PROGRAMMING_ERRORS, is_damage
 from parkingd.storage.disk.files import replace_damaged
-from parkingd.storage.disk.pace import HANG_S, DiskLatency
+from parkingd.storage.disk.latency import HANG_S, DiskLatency
 from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.counts_table import Counts
 from parkingd.storage.history.history import History

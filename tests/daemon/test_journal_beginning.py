@@ -79,8 +79,8 @@ def test_retention_a_raised_retention_and_a_later_node(cluster: Cluster) -> None
 def test_a_node_that_is_still_copying_says_so(cluster: Cluster) -> None:
     cluster.start("gary")
     never_copies = (
-        "from parkingd.protocol.history.past_exchange.copying import Copying;"
-        "Copying.tick = lambda *_: None;"
+        "from parkingd.protocol.history.journal_sync.pull import JournalPull;"
+        "JournalPull.tick = lambda *_: None;"
         "from parkingd.cli.parkingd import main; main()"
     )
     larry = cluster.start("larry", command=(sys.executable, "-c", never_copies))

@@ -29,7 +29,7 @@ from contextlib import closing, nullcontext
 from typing import Final, NamedTuple
 from unittest.mock import patch
 
-from parkingd.protocol.identity import own_id
+from parkingd.protocol.identity import replica_id_check
 from tests.sim import strong_mode
 from tests.sim.corpus import CAUGHT_BY, GATE_SEEDS, ONCE_FAILED
 from tests.sim.engine.trace import Trace
@@ -76,7 +76,9 @@ class Task(NamedTuple):
             options = self.options
             # No run is long enough to collect the old ids of a site that is off every night.
             is_nightly = "power-cut" in options.kinds and self.seed % 2 and not self.plant
-            with patch.object(own_id, "DEFER_FROM_IDS", 0) if is_nightly else nullcontext():
+            with (
+                patch.object(replica_id_check, "DEFER_FROM_IDS", 0) if is_nightly else nullcontext()
+            ):
                 return run(options, trace, full_digest=full_digest)
 
 

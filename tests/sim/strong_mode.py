@@ -472,7 +472,7 @@ def play(seed: int) -> World:
     world.run(world.faults_ms)
     world.end_faults()
     world.run(RECOVERY_MS // 2)
-    if any(box.node._intake.exit_queue.count for box in world.boxes.values()):
+    if any(box.node._dispatcher.exit_queue.count for box in world.boxes.values()):
         world.run(CLOCK_WAIT_MS)  # If no two clocks agree, exits are delayed this long.
     world.client()
     world.run(RECOVERY_MS // 2)
@@ -484,7 +484,7 @@ def play(seed: int) -> World:
             frozenset(filter(box.node.state.stays.visible, box.node.state.stays.entry_plates()))
             == (world.moments[-1][0])
         ), box.name
-        assert not box.node._intake.exit_queue.count, box.name
+        assert not box.node._dispatcher.exit_queue.count, box.name
     assert world.asked[-1].outcome is not None, "no reply after the faults have ended"
     world.check_history()
     return world

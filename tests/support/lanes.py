@@ -1,7 +1,7 @@
 """Lane computers without a network, for tests of how the settings of two lots are merged.
 
 A lane is much cheaper than a scripted node, so a test can try one scenario in many orders and with
-many clocks. A merge follows the steps of `Reactions`: both lanes process the other's hello, adopt
+many clocks. A merge follows the steps of `Mediator`: both lanes process the other's hello, adopt
 the smaller lot id, exchange events, and apply the merge rules.
 """
 

@@ -38,6 +38,6 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         has_reason = any(map(item.get_closest_marker, REASONS))
         if has_reason:
-            item.add_tombstoneer("search")
+            item.add_marker("search")
         if has_reason or not any(map(item.path.is_relative_to, quick_folders)):
-            item.add_tombstoneer("slow")
+            item.add_marker("slow")

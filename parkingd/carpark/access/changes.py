@@ -11,8 +11,8 @@ from dataclasses import replace
 from itertools import chain, count
 from typing import assert_never
 
-from parkingd.carpark.access.actions import record_action
-from parkingd.carpark.access.confirmation import Confirmation
+from parkingd.carpark.access.audit_lines import record_action
+from parkingd.carpark.access.confirmation import CredentialConfirmation
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot import access
 from parkingd.core.lot.access import Access, Grant, named
@@ -54,7 +54,7 @@ def listed(current: Access, command: commands.AccessRead) -> TokenList | UserLis
 class AccessChanges:
     """Performs the commands of `access_commands.AccessChange`."""
 
-    def __init__(self, shared: NodeContext, confirmation: Confirmation) -> None:
+    def __init__(self, shared: NodeContext, confirmation: CredentialConfirmation) -> None:
         self._shared = shared
         self._confirmation = confirmation
 

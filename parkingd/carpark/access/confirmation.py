@@ -29,7 +29,7 @@ from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
 from parkingd.protocol.wire.messages import ContextWire, Hello, Sender
 
 
-class Confirmation:
+class CredentialConfirmation:
     """Sets and clears the mark "unconfirmed". The mark says that this node's data comes from a
     backup, and may still have tokens or accounts that were removed later."""
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from parkingd.carpark.access.actions import LocalActions
+from parkingd.carpark.access.audit_lines import ActionAudit
 from parkingd.carpark.access.changes import AccessChanges
-from parkingd.carpark.access.confirmation import Confirmation
+from parkingd.carpark.access.confirmation import CredentialConfirmation
 from parkingd.carpark.access.revocations import Revocations
 from parkingd.core.lot.access import NO_ACCESS, Access
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.snapshots import SnapshotReceiver
 
 FETCH_MS: Final = 5_000
 """The pause after the first request for lost secrets. It doubles, as every node may lack them."""
@@ -29,7 +29,7 @@ class AccessControl:
         shared: NodeContext,
         peering: Peering,
         replication: Replication,
-        snapshots: Snapshots,
+        snapshots: SnapshotReceiver,
         may_mint: Callable[[Now], bool],
         is_ready: Callable[[], bool],
     ) -> None:
@@ -37,10 +37,10 @@ class AccessControl:
         self._snapshots = snapshots
         self._is_ready = is_ready
         self._was_ready = False
-        self.confirmation = Confirmation(shared, peering.send_hello_to_members)
+        self.confirmation = CredentialConfirmation(shared, peering.send_hello_to_members)
         self.changes = AccessChanges(shared, self.confirmation)
         self.revocations = Revocations(shared, replication)
-        self.actions = LocalActions(shared, may_mint)
+        self.actions = ActionAudit(shared, may_mint)
         self._current: tuple[object, Access] = (None, NO_ACCESS)
         """A cache: its inputs, and the result of `current`."""
         self._fetch_ms, self._fetch_pause_ms = 0, FETCH_MS

@@ -22,7 +22,7 @@ from parkingd.carpark.admission.pending import PendingEnter
 from parkingd.core.lot.gates import fence_of
 from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import GONE, LEFT, Member
 from parkingd.protocol.values.limits import HOPS_MAX
@@ -42,7 +42,7 @@ class Forwarding:
     """The requests that this node has sent on, for its own clients and as a relay."""
 
     def __init__(
-        self, shared: NodeContext, gates: Gates, has_barrier: Callable[[int], bool]
+        self, shared: NodeContext, gates: GateOwnership, has_barrier: Callable[[int], bool]
     ) -> None:
         self._shared = shared
         self._gates = gates

@@ -1,6 +1,6 @@
 """The interface of an admission mode, which decides whether there is room for one more car.
 
-A lot keeps the mode in which it was founded. `Entering` first applies the checks common to all
+A lot keeps the mode in which it was founded. `GateAdmission` first applies the checks common to all
 modes (closed gate, denied plate, anti-passback), and then calls the mode.
 
 docs/internals/recipes.md#an-admission-mode says how to add a mode.

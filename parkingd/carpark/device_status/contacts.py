@@ -22,8 +22,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.heartbeat_interval import HeartbeatInterval
 from parkingd.carpark.device_status.quality import ReadingQuality
-from parkingd.carpark.device_status.rhythm import Rhythm
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.time.ids import Now
@@ -56,7 +56,7 @@ class _Device:
     """The state of one device that this node keeps to itself, in addition to the report."""
 
     slot: int
-    rhythm: Rhythm = field(default_factory=Rhythm)
+    rhythm: HeartbeatInterval = field(default_factory=HeartbeatInterval)
     filtered: int = 0
     """The number of messages that the device's table has left out."""
     refusals: int = 0
@@ -67,7 +67,7 @@ class _Device:
     is_anonymous: bool = False
 
 
-class Contacts:
+class DeviceContacts:
     """The devices that contact this node."""
 
     def __init__(self, shared: NodeContext, exchange: ReportExchange) -> None:

@@ -22,7 +22,7 @@ from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, Ig
 from parkingd.protocol.context.node_context import NodeContext
 
 
-class Overview:
+class DeviceOverview:
     """The devices of the whole cluster, as this node knows them."""
 
     def __init__(

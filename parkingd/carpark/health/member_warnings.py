@@ -17,7 +17,7 @@ from parkingd.core.lot.devices import NO_DEVICES
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, decommission_key
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import LOCAL, NodeWarning, WarningKind
-from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
@@ -38,13 +38,13 @@ class MemberWarnings:
     def __init__(
         self,
         shared: NodeContext,
-        attendance: Attendance,
+        expected_members: ExpectedMembers,
         detector: FailureDetector,
         machines: Machines,
         endpoints: Endpoints,
         faults: OpenFaults,
     ) -> None:
-        self._shared, self._attendance, self._detector = shared, attendance, detector
+        self._shared, self._expected_members, self._detector = shared, expected_members, detector
         self._machines, self._endpoints, self._faults = machines, endpoints, faults
         self._dead: dict[str, tuple[int, int]] = {}
         """Dead member -> when it was last heard, and its incarnation."""
@@ -78,22 +78,22 @@ class MemberWarnings:
     def _missing(self, now: Now) -> Iterator[NodeWarning]:
         """The warnings about missing members. A stopped member that is missing is stored as an open
         fault, so that a restart of this node does not give it another hour without a warning."""
-        missing = self._attendance.missing(now)
-        for name, state in self._attendance.states(now).items():
+        missing = self._expected_members.missing(now)
+        for name, state in self._expected_members.states(now).items():
             subject = f"stopped {name}"
             if state is ALIVE:
                 self._faults.close(subject)
             elif state is LEFT and name in missing:
                 self._faults.open(subject, "missing")
             if name in missing or (state is LEFT and self._faults.get(subject)):
-                age_ms = self._attendance.silent_ms(name, now)
+                age_ms = self._expected_members.silent_ms(name, now)
                 yield WarningKind.MEMBER_MISSING.of(name=name)._replace(age_ms=age_ms)
 
     def _flapping(self, now: Now) -> Iterator[NodeWarning]:
         shared, settings = self._shared, self._shared.settings
         alive = {it.name for it in shared.members.alive()}
         window_start_ms = shared.clock.cluster_time_ms(now) - WINDOW_MS
-        for name in (settings.name, *(it.name for it in self._attendance.reached())):
+        for name in (settings.name, *(it.name for it in self._expected_members.reached())):
             self._faults.close_if_older(f"link {name}", window_start_ms, now)
             is_penalised = name in alive and self._detector.is_flapping(name, now)
             if is_penalised or self._faults.get(f"link {name}"):
@@ -146,7 +146,9 @@ class MemberWarnings:
         nobody has confirmed that one machine is enough."""
         metadata = self._shared.replica.state.metadata
         has_address = self._machines.address != NO_ADDRESS
-        if self._attendance.states(now) or (metadata.devices == NO_DEVICES and not has_address):
+        if self._expected_members.states(now) or (
+            metadata.devices == NO_DEVICES and not has_address
+        ):
             return False
         confirmation = None if has_address else metadata.setting_event(ADDRESS)
         removals = (

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.machines import Machines
-from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.health.camera_routes import CameraRoutes
 from parkingd.carpark.health.failover import failover_verdict, machine_risks
 from parkingd.carpark.health.lanes import LaneCheck
@@ -17,7 +17,7 @@ from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import Verdict
-from parkingd.protocol.cluster.membership.attendance import Attendance
+from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.members import ALIVE
@@ -43,13 +43,13 @@ class SiteHealth:
     def __init__(
         self,
         shared: NodeContext,
-        attendance: Attendance,
-        devices: Overview,
+        expected_members: ExpectedMembers,
+        devices: DeviceOverview,
         machines: Machines,
         openings: Openings,
         faults: OpenFaults,
     ) -> None:
-        self._shared, self._attendance = shared, attendance
+        self._shared, self._expected_members = shared, expected_members
         self._devices, self._machines, self._openings = devices, machines, openings
         self._routes = CameraRoutes(shared, devices.exchange, machines, faults)
         self._since_ms: dict[object, int] = {}
@@ -59,7 +59,7 @@ class SiteHealth:
         if self._machines.address == NO_ADDRESS:
             return ()
         known = {node: it.role for node, it in self._machines.running().items() if it.is_ready}
-        names = sorted({self._shared.settings.name, *self._attendance.states(now)})
+        names = sorted({self._shared.settings.name, *self._expected_members.states(now)})
         return tuple((it, known.get(it, UNKNOWN)) for it in names)
 
     def assess(self, warnings: Sequence[NodeWarning], now: Now) -> Assessment:
@@ -99,9 +99,9 @@ class SiteHealth:
 
     def _risks(self, now: Now) -> list[Risk]:
         shared = self._shared
-        attendance = self._attendance
+        expected_members = self._expected_members
         running = self._machines.running()
-        states = attendance.states(now)
+        states = expected_members.states(now)
         alive = {shared.settings.name, *(name for name in states if states[name] is ALIVE)}
         starting = sorted(it for it in alive if it not in running or not running[it].is_ready)
         if starting:
@@ -109,7 +109,9 @@ class SiteHealth:
         else:
             risks = list(machine_risks(shared, self._devices.exchange, running))
         if shared.settings.name in running:
-            are_all_ready = not (starting or attendance.silent(now) or attendance.stopped(now))
+            are_all_ready = not (
+                starting or expected_members.silent(now) or expected_members.stopped(now)
+            )
             risks += address_risks(self._machines, running, are_all_ready=are_all_ready)
             risks += self._routes.port_risks(running, shared.clock.cluster_time_ms(now))
             risks += self._routes.camera_risks(running, now, are_all_ready=are_all_ready)

@@ -25,7 +25,7 @@ from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.carpark.lanes.pulses import TURN_MS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import AskToEnter, Command, RecordExit, Track
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.late_requests import RECORD_MS, UNATTENDED_MS
 from parkingd.protocol.context.node_context import NodeContext
 
@@ -62,10 +62,12 @@ class Copy:
     is_doubtful: bool = False
 
 
-class Turns:
+class BroadcastTurns:
     """Holds each copy until it is this node's turn."""
 
-    def __init__(self, shared: NodeContext, gates: Gates, may_claim: Callable[[Now], bool]) -> None:
+    def __init__(
+        self, shared: NodeContext, gates: GateOwnership, may_claim: Callable[[Now], bool]
+    ) -> None:
         self._shared = shared
         self._gates = gates
         self._may_claim = may_claim

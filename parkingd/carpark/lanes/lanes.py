@@ -7,10 +7,10 @@ from collections.abc import Callable
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.quality import ReadingQuality
 from parkingd.carpark.health.openings import Openings
-from parkingd.carpark.lanes.broadcasts import Turns
+from parkingd.carpark.lanes.broadcasts import BroadcastTurns
 from parkingd.carpark.lanes.camera_lanes import CameraLanes
-from parkingd.carpark.lanes.checks import Checks
 from parkingd.carpark.lanes.pulses import Pulses
+from parkingd.carpark.lanes.relay_checks import RelayChecks
 from parkingd.carpark.lanes.relays import Relays
 from parkingd.carpark.lanes.requests import LaneRequests
 from parkingd.core.time.ids import Now
@@ -29,14 +29,14 @@ class Lanes:
         quality: ReadingQuality,
         openings: Openings,
         is_ready: Callable[[], bool],
-        turns: Turns,
+        turns: BroadcastTurns,
     ) -> None:
         self.turns = turns
         self.relays = Relays(shared, endpoints)
         self.pulses = Pulses(shared, self.relays, openings, is_ready)
         self.cameras = CameraLanes(shared, quality)
         self.requests = LaneRequests(shared, self.relays, self.pulses, self.cameras)
-        self.checks = Checks(shared, self.relays, endpoints)
+        self.checks = RelayChecks(shared, self.relays, endpoints)
 
     def receive(
         self, sender: Sender, message: Opening | Opened | BarrierQuery | ApproachSeen, now: Now

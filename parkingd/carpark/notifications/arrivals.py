@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from parkingd.carpark.notifications.board import Board
+from parkingd.carpark.notifications.gossip import NotificationGossip
 from parkingd.core.cars.list_matches import similar_blocked
 from parkingd.core.cars.plate_list import ticket_of
 from parkingd.core.lot.devices import Recipient
@@ -84,12 +84,12 @@ class Arrival(NamedTuple):
         )
 
 
-class Arrivals:
+class WatchedArrivals:
     """The recent arrivals that some recipient has asked for."""
 
-    def __init__(self, shared: NodeContext, board: Board[Arrival]) -> None:
+    def __init__(self, shared: NodeContext, gossip: NotificationGossip[Arrival]) -> None:
         self._shared = shared
-        self._board = board
+        self._gossip = gossip
 
     def on_lines(self, lines: Iterable[Occurrence], now: Now) -> None:
         """Report the arrivals among these new lines of the journal."""
@@ -102,7 +102,7 @@ class Arrivals:
             for new in self._arrivals_in(line, now_ms):
                 is_wanted = any(self._listing(it, new) for it in recipients)
                 if is_wanted and not any(_is_repeat(new, it) for it in self._reports()):
-                    self._board.append(new, now)
+                    self._gossip.append(new, now)
 
     def _arrivals_in(self, line: Occurrence, now_ms: int) -> Iterator[Arrival]:
         """The recent arrival of this line's plate, and that of the blocked plate which its reading
@@ -149,7 +149,7 @@ class Arrivals:
             yield headline, about
 
     def _reports(self) -> list[Arrival]:
-        arrivals = (it.state for it in self._board.read(only_running=False) if it.state.plate)
+        arrivals = (it.state for it in self._gossip.read(only_running=False) if it.state.plate)
         return sorted(arrivals, key=lambda it: it.reported_ms)
 
     def _listing(self, recipient: Recipient, arrival: Arrival) -> tuple[str, str] | None:

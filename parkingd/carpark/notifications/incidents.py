@@ -14,7 +14,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
-from parkingd.carpark.notifications.board import Board
+from parkingd.carpark.notifications.gossip import NotificationGossip
 from parkingd.carpark.notifications.ledger import LedgerEntry
 from parkingd.carpark.notifications.timing import LASTED_MS, QUIET_MS, RESTART_MS, Incident
 from parkingd.carpark.notifications.warning_reports import WarningReport, witness_tag
@@ -69,7 +69,7 @@ class News:
 
     @property
     def entries(self) -> dict[str, LedgerEntry | None]:
-        """The changes to the `Ledger` (what the recipient has been told) once this news is
+        """The changes to the `WarningLedger` (what the recipient has been told) once this news is
         delivered."""
         return dict.fromkeys(self.repaired) | {it.report.key: it.entry for it in self.alarms}
 
@@ -77,9 +77,9 @@ class News:
 class Incidents:
     """The warnings of the last day, by key."""
 
-    def __init__(self, shared: NodeContext, board: Board[WarningReport]) -> None:
+    def __init__(self, shared: NodeContext, gossip: NotificationGossip[WarningReport]) -> None:
         self._shared = shared
-        self._board = board
+        self._gossip = gossip
         self._known: dict[str, Incident] = {}
         self._quiet: set[str] = set()
         """The keys of this node's warnings that are only displayed, and are not sent."""
@@ -92,8 +92,8 @@ class Incidents:
         own = self._own_reports(warnings)
         reports = [report for report, _ in own.values()]
         if self._shared.replica.state.metadata.devices.recipients:
-            self._board.replace(reports, now)
-            reports = [it.state for it in self._board.read()]
+            self._gossip.replace(reports, now)
+            reports = [it.state for it in self._gossip.read()]
         self.active = {}
         for report in sorted(reports, key=lambda it: RANKS.get(it.code, len(RANKS))):
             if report.sentence:
@@ -210,7 +210,7 @@ class Incidents:
             able = running if entry.code == WarningKind.MEMBER_MISSING.code else settled
             is_hidden = (
                 key in self._quiet
-                or self._board.is_any_full()
+                or self._gossip.is_any_full()
                 or not codes.isdisjoint(_REPLACED_BY.get(entry.code, ()))
             )
             if is_hidden or own not in settled or not witnesses.issubset(able):

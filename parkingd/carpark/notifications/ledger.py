@@ -26,7 +26,7 @@ class LedgerEntry(NamedTuple):
     all_clear: str = ""
 
 
-class Ledger:
+class WarningLedger:
     """Maps the key of a warning to a `LedgerEntry`, for each recipient."""
 
     def __init__(self, registers: AlarmRegisters) -> None:

@@ -13,16 +13,16 @@ from parkingd.carpark.device_status.endpoints import FAILED, OK, UNKNOWN
 from parkingd.carpark.device_status.exchange import GRACE_MS, ReportExchange
 from parkingd.carpark.health.site import Assessment
 from parkingd.carpark.notifications import messages
-from parkingd.carpark.notifications.arrivals import Arrival, Arrivals
-from parkingd.carpark.notifications.board import (
+from parkingd.carpark.notifications.arrivals import Arrival, WatchedArrivals
+from parkingd.carpark.notifications.channel import INTERVAL_MS, Channel, Delivery
+from parkingd.carpark.notifications.gossip import (
     ARRIVAL_SLOTS,
     DELIVERY_SLOTS,
     WARNING_SLOTS,
-    Board,
+    NotificationGossip,
 )
-from parkingd.carpark.notifications.channel import INTERVAL_MS, Channel, Delivery
 from parkingd.carpark.notifications.incidents import Incidents, News
-from parkingd.carpark.notifications.ledger import Ledger, LedgerEntry
+from parkingd.carpark.notifications.ledger import LedgerEntry, WarningLedger
 from parkingd.carpark.notifications.messages import Message
 from parkingd.carpark.notifications.power_cut import PowerCut
 from parkingd.carpark.notifications.timing import LASTED_MS, QUIET_MS, RESTART_MS
@@ -88,12 +88,16 @@ class Notifier:
         self._is_ready = is_ready
         self._is_cut_off = is_cut_off
         self._started_ms = now.mono_ms
-        self._deliveries = Board(exchange, Delivery, DELIVERY_SLOTS)
-        self._ledger = Ledger(faults.registers)
-        self._incidents = Incidents(shared, Board(exchange, WarningReport, WARNING_SLOTS))
+        self._deliveries = NotificationGossip(exchange, Delivery, DELIVERY_SLOTS)
+        self._ledger = WarningLedger(faults.registers)
+        self._incidents = Incidents(
+            shared, NotificationGossip(exchange, WarningReport, WARNING_SLOTS)
+        )
         self._power_cut = PowerCut(shared, now)
         self.deferred = self._incidents.deferred
-        self.arrivals = Arrivals(shared, Board(exchange, Arrival, ARRIVAL_SLOTS))
+        self.arrivals = WatchedArrivals(
+            shared, NotificationGossip(exchange, Arrival, ARRIVAL_SLOTS)
+        )
         self._channels: dict[Recipient, Channel] = {}
         self._orders: dict[int, _Order] = {}
         self._tests: dict[int, tuple[int, int]] = {}

@@ -46,7 +46,7 @@ class PowerCut:
         self._is_routine: bool | None = None
 
     def mark_running(self) -> None:
-        """Save that this process runs. `Leaving` removes the value."""
+        """Save that this process runs. `GracefulShutdown` removes the value."""
         if self._shared.outbox.end is None:
             self._shared.replica.saved_values[META_RUNNING] = self._boot
 

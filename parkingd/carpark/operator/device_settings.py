@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from parkingd.carpark.device_status.export import toml_value
 from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.chunked_registers import LENGTH_MAX
 from parkingd.core.lot.device_tables import (
     PASSWORDS,
     devices_in,
@@ -30,13 +31,12 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, COUNT, STAY_HOURS
 from parkingd.core.lot.relay_secrets import HIDDEN, may_be_secret
 from parkingd.core.lot.table_keys import Table
-from parkingd.core.lot.texts import LENGTH_MAX
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChange, DeviceChangeList, ErrorCode, Failure
-from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.layout import shortened
 
@@ -67,7 +67,7 @@ def apply_devices(
     warnings += tuple(_loop_advice(metadata, devices))
     if not command.dry_run:
         if devices.counts_with_loop and not metadata.devices.counts_with_loop:
-            estimating.before_first_loop(shared, now)
+            estimate_start.before_first_loop(shared, now)
         for name, sealed in content.passwords.items():
             write_text(shared, name, sealed, "", now)
         for name in (it.device for it in changes):
@@ -94,7 +94,7 @@ def _set_camera_defaults(
     names = " and ".join(f"`{key} {value}`" for key, value in unset.items())
     if not dry_run:
         for key, value in unset.items():
-            estimating.before_setting(shared, key, value, now)
+            estimate_start.before_setting(shared, key, value, now)
             body = Setting(key, value, None, "the first camera", metadata.rule(key))
             shared.replica.mint(body, shared.event_time_ms(now))
     warnings = [

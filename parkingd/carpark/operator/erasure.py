@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from parkingd.carpark.access.actions import record_action
+from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.operator.list_warnings import other_entries
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.core.cars.plate_list import PlateList

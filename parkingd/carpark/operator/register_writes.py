@@ -9,7 +9,7 @@ from parkingd.core.events.kinds import Setting
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.commands import SetLot
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
-from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
 
 
@@ -45,7 +45,7 @@ def write_registers(
         return refusal
     created: list[Dot] = []
     for (key, new), change in zip(values, changes, strict=True):
-        estimating.before_setting(shared, key, new, now)
+        estimate_start.before_setting(shared, key, new, now)
         # Only the first event carries the request id: one request has one effect.
         body = Setting(key, new, None if created else command.request, command.reason, change.old)
         event = shared.replica.mint(body, shared.event_time_ms(now))

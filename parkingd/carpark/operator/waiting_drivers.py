@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from parkingd.carpark.access.actions import record_action
+from parkingd.carpark.access.audit_lines import record_action
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import dismissal_key
 from parkingd.core.remarks import Coded

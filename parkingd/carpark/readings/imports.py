@@ -28,9 +28,9 @@ from parkingd.carpark.readings.car_events.row_ids import (
     row_request,
     successor_request,
 )
+from parkingd.carpark.readings.correctable_times import latest_slow_time, slow_stays
 from parkingd.carpark.readings.late_readings import LateReadings
 from parkingd.carpark.readings.legacy_imports import LegacyImports
-from parkingd.carpark.readings.slow_times import latest_slow_time, slow_stays
 from parkingd.core.cars.stays import VERB_EXIT, VERB_IMPORT, Stays, is_imported, stay_since_ms
 from parkingd.core.events.kinds import FLAG_IMPORTED
 from parkingd.core.events.records import (

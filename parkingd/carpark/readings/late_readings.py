@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterable
 from typing import Final, NamedTuple, cast
 
 from parkingd.carpark.readings.car_events.entries import is_before, open_dots, requests_of
-from parkingd.carpark.readings.slow_times import latest_slow_time
+from parkingd.carpark.readings.correctable_times import latest_slow_time
 from parkingd.core.cars.restamping import restamped_exit
 from parkingd.core.cars.stays import is_corrected
 from parkingd.core.events.kinds import Enter, Event

@@ -107,8 +107,8 @@ class PassageRecording:
         return command.time_ms or self._shared.event_time_ms(now) - late_ms
 
     def _record(self, command: Track | RecordExit, placed: Placed, now: Now) -> Outcome:
-        """Record the next entry or exit of a passage (one car at one gate). If it replaces a
-        withdrawn entry or exit, it gets the time just after the withdrawn one."""
+        """Record the next entry or exit of a passage. If it replaces a withdrawn entry or exit, it
+        gets the time just after the withdrawn one."""
         command = replace(command, request=placed.next_id)
         if (replaced := placed.leg) is None:
             return self._recording.perform(command, now)

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from parkingd.carpark.access.actions import record_action
+from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import (
     backdated_time,
@@ -30,10 +30,10 @@ from parkingd.carpark.readings.car_events.legs import is_withdrawn
 from parkingd.carpark.readings.car_events.near_matches import completed_key, counted_key
 from parkingd.carpark.readings.car_events.plate_keys import key_of, names_a_car
 from parkingd.carpark.readings.car_repairs import CarRepairs
+from parkingd.carpark.readings.correctable_times import latest_slow_time, slow_stays
 from parkingd.carpark.readings.imports import Importer
 from parkingd.carpark.readings.late_readings import LateReadings, latest_plausible_time
 from parkingd.carpark.readings.rereads import Rereads
-from parkingd.carpark.readings.slow_times import latest_slow_time, slow_stays
 from parkingd.carpark.readings.waiting_cars import WaitingCars
 from parkingd.core.cars.stays import (
     VERB_EXIT,

@@ -11,8 +11,8 @@ from itertools import islice
 from typing import Final
 
 from parkingd.core.cars.old_tombstones import oldest_tombstones
-from parkingd.core.count.history import History
-from parkingd.core.count.selection import Selection
+from parkingd.core.count.history import VisitHistory
+from parkingd.core.count.selection import VisitSelection
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import tombstone_time
 from parkingd.core.lot.horizon import Horizon, departed_setting, horizon_of
@@ -84,7 +84,7 @@ def _target(shared: NodeContext, horizon: Horizon, now: Now) -> HybridTime:
     return by_age if can_drop or not oldest else max(by_age, tombstone_time(oldest[-1]))
 
 
-def _step_limit(history: History) -> HybridTime:
+def _step_limit(history: VisitHistory) -> HybridTime:
     """The latest time to which the horizon of the count may advance in one step."""
     tombstones = (it.end for it in history.ended())
     unmatched = [*history.anonymous[:STEP_REMOVALS_MAX], *history.pairing.exit_of.values()]
@@ -94,7 +94,7 @@ def _step_limit(history: History) -> HybridTime:
     )
 
 
-def _settle(selection: Selection, time: HybridTime) -> list[Setting | Removal]:
+def _settle(selection: VisitSelection, time: HybridTime) -> list[Setting | Removal]:
     horizon, ended, departed = selection.settlement(time)
     events: list[Setting | Removal] = [removals.expiry(it.plate, it.dot) for it in ended]
     count, departed_before = selection.rules.hand_count, selection.rules.departed

@@ -23,7 +23,7 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, Now
-from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
@@ -108,7 +108,7 @@ class DerivedEvents:
             changes += [Setting(key, int(holds), None) for key, holds in writes]
             changes += self._removals(now)
         elif not self._may_lack_events():
-            changes += estimating.after_upgrade(self._shared, now)
+            changes += estimate_start.after_upgrade(self._shared, now)
         return changes
 
     def _removals(self, now: Now) -> Iterator[Removal]:

@@ -40,7 +40,7 @@ twice as long. If doubled, each tick of a busy node delays its requests longer."
 
 
 class _Replacement(NamedTuple):
-    """A stay, and the stay of a later entry in the same passage (one car at one gate)."""
+    """A stay, and the stay of a later entry in the same passage."""
 
     outdated: Stay
     later: Stay
@@ -106,9 +106,8 @@ class DisputedPassages:
         ]
 
     def _replaced(self, stays: Stays) -> list[Stay]:
-        """The stays that a later entry of the same passage (one car at one gate) has replaced, from
-        the next slice of the search. A new search begins when the last one has ended and the stays
-        have changed."""
+        """The stays that a later entry of the same passage has replaced, from the next slice of the
+        search. A new search begins when the last one has ended and the stays have changed."""
         steps = list(islice(self._search, SEARCHED_MAX))
         if not steps and self._may_have_later_legs and stays.sums.identities != self._searched_sum:
             self._search = self._steps(stays)

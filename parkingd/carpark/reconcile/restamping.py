@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Final, NamedTuple, cast
 
 from parkingd.carpark.readings.car_events.entries import backdated_time
-from parkingd.carpark.readings.slow_times import has_time_of_row
+from parkingd.carpark.readings.correctable_times import has_time_of_row
 from parkingd.core.cars.restamping import restamped_entry, restamped_exit
 from parkingd.core.cars.stays import is_corrected
 from parkingd.core.events.records import (

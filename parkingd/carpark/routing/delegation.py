@@ -192,7 +192,7 @@ class Delegation:
     def tick(self, now: Now) -> None:
         """Delegate the requests that wait for a hung disk, and retry those that got no response."""
         replica = self._shared.replica
-        # A queued request has no held reply, but may wait for a commit too: see `OwnId`.
+        # A queued request has no held reply, but may wait for a commit too: see `ReplicaIdCheck`.
         is_busy = self._shared.replies.is_any_held or replica.is_commit_pending
         if replica.durable_token != self._token or not is_busy:
             self._token, self._progress_ms = replica.durable_token, now.mono_ms

@@ -15,7 +15,7 @@ from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.config.toml_text import toml_value
 from parkingd.peers.secrets.sealing import KEYS_FILE
-from parkingd.storage.damage.succession import continue_in_copy
+from parkingd.storage.damage.replica_ids import continue_in_copy
 from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
 
 

@@ -54,7 +54,7 @@ def cause_of(packed: bytes) -> bytes:
 
 
 class PackedStays:
-    """Packs and unpacks stays, and finds a packed stay by its cause (request id)."""
+    """Packs and unpacks stays, and finds a packed stay by its request id."""
 
     def __init__(self, entries: Mapping[str, object]) -> None:
         """Begin with an empty index. ``entries`` has the table's stays by plate; some of them are
@@ -65,7 +65,7 @@ class PackedStays:
         self._buckets = [b""] * BUCKETS
 
     def put(self, stay: Stay, plate: bytes) -> bytes | None:
-        """Pack the stay without its plate, and index it by cause (request id). ``plate`` is the
+        """Pack the stay without its plate, and index it by request id. ``plate`` is the
         encoded plate. Returns None if the stay does not fit the format, or a stay of the same cause
         is packed."""
         seq, origin, time, _, gate, cause, extra = stay
@@ -113,7 +113,7 @@ class PackedStays:
         self._buckets[number] = bucket[:offset] + bucket[offset + len(line) :]
 
     def plate_of(self, cause: bytes) -> str | None:
-        """The plate of the packed stay with this cause (request id), if there is one."""
+        """The plate of the packed stay with this request id, if there is one."""
         bucket, tag = self._buckets[hash(cause) % BUCKETS], cause[-TAG_BYTES:]
         offset = bucket.find(tag)
         while offset >= 0:

@@ -177,15 +177,14 @@ class StayTable:
         return slot_records(entry)
 
     def dots_of_cause(self, cause: bytes) -> list[Dot]:
-        """The dots of all stored stays with this cause (request id). A packed stay remains
-        packed."""
+        """The dots of all stored stays with this request id. A packed stay remains packed."""
         entry = self._by_cause.get(cause)
         if entry is None and (plate := self._packed.plate_of(cause)) is not None:
             entry = self._packed.unpack(plate, cast("bytes", self._entries[plate]))
         return list(map(dot_of, slot_records(entry)))
 
     def is_packed_alone(self, stay: Stay) -> bool:
-        """Whether this stay is packed, and no other stay has its cause (request id). Faster than
+        """Whether this stay is packed, and no other stay has its request id. Faster than
         `dots_of_cause`."""
         packed = self._entries.get(plate := stay[PLATE])
         return (

@@ -149,8 +149,7 @@ def is_read_again(stay: Stay) -> bool:
 
 
 def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
-    """The sort key among the stays with the same cause (request id). The greatest represents the
-    car."""
+    """The sort key among the stays with the same request id. The greatest represents the car."""
     return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
 
@@ -293,7 +292,7 @@ class Stays(StayTable):
         )
 
     def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
-        """The causes (request ids) of these stays. A stay is skipped if a correction has since
+        """The request ids of these stays. A stay is skipped if a correction has since
         given its car another plate."""
         causes = {
             stay_cause(stay): None
@@ -304,20 +303,20 @@ class Stays(StayTable):
         return tuple(causes)
 
     def shared_causes(self) -> list[bytes]:
-        """The causes (request ids) that have several stays. At most one stay of each is visible."""
+        """The request ids that have several stays. At most one stay of each is visible."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     def closed_causes(self) -> list[bytes]:
-        """The causes (request ids) that an exit has named as ended, and whose stays are still
+        """The request ids that an exit has named as ended, and whose stays are still
         stored because the exit did not name their dots."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause in self._by_cause if cause in self._closed]
 
     def removed_stays(self) -> list[Stay]:
-        """The stays that are still stored although a removal has named their cause (request id) as
+        """The stays that are still stored although a removal has named their request id as
         ended. The removal did not name their dots."""
         if self.visible_count == self.stay_count:
             return []

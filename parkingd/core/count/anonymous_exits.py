@@ -18,7 +18,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.core.count.exit_windows import ExitAssignment, ExitWindow
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.rules import NO_COUNT, Rules
 from parkingd.core.count.sorted_lists import contains, first_after, remove
 from parkingd.core.count.stack import VisitStack
@@ -45,7 +45,7 @@ class AnonymousExits:
     """The assignment of anonymous exits (exits that match no plate) to cars. It is valid for one
     count by hand and one horizon, the time before which exits are ignored."""
 
-    def __init__(self, history: History, rules: Rules) -> None:
+    def __init__(self, history: VisitHistory, rules: Rules) -> None:
         horizon, count_time = rules.horizon, rules.hand_count.time
         self._history, self._horizon, self._count_time = history, horizon, count_time
         self._first_time = horizon.first_time

@@ -16,7 +16,7 @@ from typing import Final
 from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.rights import ticket_phase
 from parkingd.core.cars.stays import Stays
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.visits import Evidence, Reading, UnmatchedExit, Visit, evidence_of
 from parkingd.core.events.records import PLATE, time_of
 from parkingd.core.events.terms import Phase
@@ -39,7 +39,7 @@ class EvidenceTable:
 
     def __init__(self, stays: Stays, plates: PlateList, reading: Reading) -> None:
         self._stays, self._plates, self._reading = stays, plates, reading
-        self.history = History()
+        self.history = VisitHistory()
         self.tickets: dict[str, Phase] = {}
         """The validity of each known plate that is inside, by slot key; read only."""
         self._now_ms = 0

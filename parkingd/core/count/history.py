@@ -16,7 +16,7 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
 
 
-class History:
+class VisitHistory:
     """The visits and exits of one lot. All attributes are read only, and all lists are sorted."""
 
     def __init__(self) -> None:

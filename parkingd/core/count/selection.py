@@ -15,7 +15,7 @@ from heapq import merge
 from typing import NamedTuple
 
 from parkingd.core.count.anonymous_exits import AnonymousExits, Settlement
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.rules import NO_COUNT, Rules
 from parkingd.core.count.sorted_lists import contains, first_after
 from parkingd.core.count.visits import Kind, Visit
@@ -38,11 +38,11 @@ class _Span(NamedTuple):
     end: int
 
 
-class Selection:
+class VisitSelection:
     """The result of the estimate. It is valid until the history changes."""
 
     def __init__(
-        self, history: History, exits: AnonymousExits, rules: Rules, now: HybridTime
+        self, history: VisitHistory, exits: AnonymousExits, rules: Rules, now: HybridTime
     ) -> None:
         self.history, self.exits, self.rules, self._now = history, exits, rules, now
         count = rules.hand_count
@@ -93,7 +93,7 @@ class Selection:
         """The visits that count."""
         return merge(*(visits[first:end] for _, visits, first, end in self._spans))
 
-    def differences(self, earlier: Selection) -> Iterator[Visit]:
+    def differences(self, earlier: VisitSelection) -> Iterator[Visit]:
         """The visits that began or ceased to count since an earlier selection, because the oldest
         counted visit of their cohort has changed. Both selections must have the same `exits`."""
         changed = {cohort for cohort, _ in self._oldest.items() ^ earlier._oldest.items()}

@@ -10,7 +10,7 @@ from __future__ import annotations
 from bisect import bisect, bisect_left
 from typing import Final
 
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.lot.horizon import HISTORY
 from parkingd.core.time.hybrid import DAY, HOUR
 from parkingd.core.time.ids import HybridTime
@@ -32,7 +32,7 @@ EXITS_MIN: Final = 3
 the same hours. The exits of a busier day are scaled down in proportion to its entries."""
 
 
-def is_silent(history: History, gate: int, now: HybridTime) -> bool:
+def is_silent(history: VisitHistory, gate: int, now: HybridTime) -> bool:
     """Whether this gate has had exits, and has now had none for unusually long."""
     entries, exits = history.entry_times, history.exit_times[gate]
     if not exits:

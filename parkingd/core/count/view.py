@@ -23,9 +23,9 @@ from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.stays import Stays
 from parkingd.core.count.anonymous_exits import AnonymousExits
 from parkingd.core.count.evidence_table import EvidenceTable
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.rules import Rules, rules_of
-from parkingd.core.count.selection import Selection
+from parkingd.core.count.selection import VisitSelection
 from parkingd.core.count.visits import Visit
 from parkingd.core.events.records import PLATE, Stay, dot_of, time_of
 from parkingd.core.lot.metadata import LotMetadata
@@ -71,7 +71,7 @@ class CountView:
         self._is_likely = False
         self._rules: Rules | None = None
         self._table: EvidenceTable | None = None
-        self._selection: Selection | None = None
+        self._selection: VisitSelection | None = None
 
     def advance(self, now_ms: int) -> None:
         """Set the cluster time, in wall milliseconds. It may go back."""
@@ -101,7 +101,7 @@ class CountView:
 
     def is_counted_by_hand(self, stay: Stay) -> bool:
         """Whether this stay is certainly one of the cars of the last count by hand: see
-        `Selection.is_counted_by_hand`."""
+        `VisitSelection.is_counted_by_hand`."""
         if (selection := self.current()) is None:
             return False
         visits = self._open_visits(stay[PLATE])
@@ -139,7 +139,7 @@ class CountView:
             if ticket is None or from_ms(ticket.since_ms) < time:
                 yield visit
 
-    def history(self) -> History | None:
+    def history(self) -> VisitHistory | None:
         """The visits and exits of the last weeks; None if the view keeps none, or is behind."""
         self.current()
         return None if self._table is None or self.is_behind else self._table.history
@@ -150,7 +150,7 @@ class CountView:
 
     # --- changes -------------------------------------------------------------------------
 
-    def current(self) -> Selection | None:
+    def current(self) -> VisitSelection | None:
         """The visits that count now; None under `count listed`, and while the view has a backlog of
         changes. The result is valid until the replicated state changes."""
         is_configured = self._configured == (self.now, self._metadata.settings_changed)
@@ -193,14 +193,14 @@ class CountView:
             return
         if earlier and earlier.exits.can_update(rules, lost + gained):
             earlier.exits.update(lost, gained)
-            selection = Selection(table.history, earlier.exits, rules, self.now)
+            selection = VisitSelection(table.history, earlier.exits, rules, self.now)
             changed = [*lost, *gained, *selection.exits.take_changed()]
             if table.tickets:
                 changed += selection.differences(earlier)
                 self._notify(self._stays.slot_key(it.plate) for it in changed)
         else:
             exits = AnonymousExits(table.history, rules)
-            selection = Selection(table.history, exits, rules, self.now)
+            selection = VisitSelection(table.history, exits, rules, self.now)
             self._notify(table.tickets)
         self._selection = selection
         gone = self._stays.visible_count - selection.stays

@@ -7,7 +7,7 @@ from enum import IntEnum
 from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.cars.stays import Stays, stay_since_ms
-from parkingd.core.count.notes import COUNTED_NOTE, LEFT_EARLIER_NOTE, noted_start
+from parkingd.core.count.replicated_facts import COUNTED_NOTE, LEFT_EARLIER_NOTE, noted_start
 from parkingd.core.events.records import (
     CAUSES,
     GATE,

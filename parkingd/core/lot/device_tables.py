@@ -11,6 +11,7 @@ from itertools import starmap
 from operator import or_
 from typing import Final
 
+from parkingd.core.lot.chunked_registers import head_of
 from parkingd.core.lot.devices import (
     BOTH,
     IN,
@@ -34,7 +35,6 @@ from parkingd.core.lot.endpoint_tables import (
 from parkingd.core.lot.registers import GATES_MAX
 from parkingd.core.lot.relay_tables import LAMP_KEYS, LAMP_KINDS, barrier_of, preset_relay
 from parkingd.core.lot.table_keys import CheckedTable, Key, Table
-from parkingd.core.lot.texts import head_of
 from parkingd.errors import UsageError
 
 GATES: Final = "gates"

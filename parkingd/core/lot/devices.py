@@ -1,8 +1,9 @@
 """The devices of a lot: the lanes of its gates, its MQTT broker, its signs and its cameras.
 
-Each table of the file that `devices apply` reads is one text (`texts`), in JSON, under a name such
-as ``gates.1``. In place of a password, a table has the name of another text, which holds the sealed
-password. Sealing a password anew therefore cannot undo a concurrent change of its table.
+Each table of the file that `devices apply` reads is one text (`chunked_registers`), in JSON, under
+a name such as ``gates.1``. In place of a password, a table has the name of another text, which
+holds the sealed password. Sealing a password anew therefore cannot undo a concurrent change of its
+table.
 
 `device_tables` checks the tables and makes these classes from them.
 """

@@ -26,6 +26,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.lot.access import is_access_key
 from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
+from parkingd.core.lot.chunked_registers import ChunkedRegisters, head_key, is_text_key
 from parkingd.core.lot.device_tables import devices_in, shown_table
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
@@ -66,7 +67,6 @@ from parkingd.core.lot.registers import (
     named_gate_of,
     pulsed_gate_of,
 )
-from parkingd.core.lot.texts import Texts, head_key, is_text_key
 from parkingd.core.lot.timetables import PERSON, SiteTime
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
@@ -138,7 +138,7 @@ class LotMetadata:
         """Counts how often a register of a group was replaced."""
         self._recounts: dict[str, int] = {}
         self.hand_count = HandCount()
-        self.texts = Texts()
+        self.texts = ChunkedRegisters()
         self.notified: dict[str, str] = {}
         """The registers that record notifications, with the prefix `recipients.NOTIFIED`; read
         only."""

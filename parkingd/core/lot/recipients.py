@@ -1,4 +1,5 @@
-"""The recipients of notifications. Each is one text (`texts`), in JSON, under ``notify.NAME``.
+"""The recipients of notifications. Each is one text (`chunked_registers`), in JSON, under
+``notify.NAME``.
 
 Its URL is stored and sealed like the password of a device.
 """

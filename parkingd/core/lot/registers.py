@@ -50,9 +50,9 @@ HELD_KEYS: Final = ("almostfullheld", "fullheld")
 """The registers of the hysteresis state. Each is 1 from the moment when the lot is almost full (or
 full) until it is clear again, else 0. Only nodes write these registers."""
 ACTION: Final = "action"
-"""A register that is written only to create a journal line: see `carpark.access.actions`. With an
-empty value, the write names the author of the next event. That event is a correction, which has no
-field for its author."""
+"""A register that is written only to create a journal line: see `carpark.access.audit_lines`. With
+an empty value, the write names the author of the next event. That event is a correction, which has
+no field for its author."""
 
 
 ADDRESS: Final = "address"

@@ -1,7 +1,7 @@
 """Every request of the control socket: its command class, and its row in the table `VERBS`.
 
 The table is the only declaration of a verb's name, arguments, bounds, roles and preconditions. The
-parser of the control socket, the HTTP API, its OpenAPI document, the node's intake and the
+parser of the control socket, the HTTP API, its OpenAPI document, the node's dispatcher and the
 reference are driven by it.
 
 Plates arrive as they were typed; the node normalises them. Everything else has been checked for
@@ -389,7 +389,7 @@ class ReadSettings:
 
 
 class DeviceTables(NamedTuple):
-    """The content of a file of devices, as the texts of `core.lot.texts`."""
+    """The content of a file of devices, as the texts of `core.lot.chunked_registers`."""
 
     tables: Mapping[str, str] | None = None
     """The tables that replace all present ones; None leaves the tables unchanged."""
@@ -683,7 +683,7 @@ Write: TypeAlias = (
 )
 """The commands that mint events."""
 Report: TypeAlias = ExportDevices | ReadLot | Where | ReadGates | ReadVehicles | ReadLog
-"""The reads that `Reports.answer` answers."""
+"""The reads that `StatusQueries.answer` answers."""
 Read: TypeAlias = (
     Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList | ReadDigest | AccessRead
 )

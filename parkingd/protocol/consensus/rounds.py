@@ -43,7 +43,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import CANCELLED, ErrorCode, Failure, Majority
 from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.consensus.requests import Action, Decided, Request, needs_own_run, subjects
-from parkingd.protocol.context.deliveries import DeliveryPath
+from parkingd.protocol.context.delivery_paths import DeliveryPath
 from parkingd.protocol.context.late_requests import IsLate, late_deadline_ms
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.log_replay import LogReplay

@@ -19,7 +19,7 @@ from parkingd.protocol.api.settings import ADMISSION_MODES, STRONG, NodeSettings
 from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.clock.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.offsets import ClockOffsets
-from parkingd.protocol.context.deliveries import Deliveries
+from parkingd.protocol.context.delivery_paths import DeliveryPaths
 from parkingd.protocol.context.journal import Journal
 from parkingd.protocol.context.outbox import Outbox, Replies
 from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, CLOCK_STEP_MS, Member, Members
@@ -59,9 +59,10 @@ class NodeContext:
         )
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()
-        self.deliveries = Deliveries()
+        self.deliveries = DeliveryPaths()
         self.warnings: dict[WarningKind, tuple[NodeWarning, ...]] = {}
-        """Warnings that last until they are cleared. `Reports` derives the others from state."""
+        """Warnings that last until they are cleared. `StatusQueries` derives the others from
+        state."""
         self._warning_ends: dict[WarningKind, Callable[[Now], bool] | None] = {}
         self.is_strong = settings.admission == STRONG
         """Whether every read and write about cars needs a quorum."""

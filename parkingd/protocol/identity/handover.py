@@ -3,7 +3,7 @@
 A clone that starts behind a partition acknowledges cars like any node. When it meets the others it
 is not admitted (`identity.name_conflicts`), so it cannot replicate. It sends its records to the
 node that refused it instead, one `Handover` at a time. That node records the missing ones again
-(`replication.recovery`), and acknowledges each message when its disk has them. In the mode
+(`replication.rerecording`), and acknowledges each message when its disk has them. In the mode
 `strong`, etcd has every record, and the handover consists of the exits that wait for a quorum.
 """
 
@@ -25,7 +25,7 @@ from parkingd.errors import WireError
 from parkingd.protocol.api.effects import Stop
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.identity.name_conflicts import Defeat
-from parkingd.protocol.replication.recovery import exits_first, record_again
+from parkingd.protocol.replication.rerecording import exits_first, record_again
 from parkingd.protocol.wire.codec import (
     pack_metadata,
     pack_records,

@@ -149,7 +149,8 @@ class Replica:
         self.log = EventLog()
         self._request_expiry = RequestExpiry()
         self.is_id_old = stored.is_id_old
-        """Events may have been recorded under this id that this disk lacks: see `OwnId`."""
+        """Events may have been recorded under this id that this disk lacks: see
+        `ReplicaIdCheck`."""
         self.own_seq = 0
         self.durable_seq = 0
         self.durable_vector: Vector = {}

@@ -24,7 +24,7 @@ from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import Member
 from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.saved_values import META_INCOMPLETE
-from parkingd.protocol.replication.snapshots import Receiving, Repair, Snapshots
+from parkingd.protocol.replication.snapshots import Receiving, Repair, SnapshotReceiver
 from parkingd.protocol.wire.messages import Sender, SnapshotAbort, SnapshotRequest
 
 INCOMPLETE: Final = "its record is incomplete"
@@ -36,7 +36,7 @@ RETRY_MS: Final = 500
 class DamageRepair:
     """Restores this node's database and state after damage."""
 
-    def __init__(self, shared: NodeContext, snapshots: Snapshots, replay: LogReplay) -> None:
+    def __init__(self, shared: NodeContext, snapshots: SnapshotReceiver, replay: LogReplay) -> None:
         self._replay = replay
         self._shared = shared
         self._snapshots = snapshots

@@ -20,7 +20,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member
 from parkingd.protocol.replication.checksum_polls import ChecksumPolls
-from parkingd.protocol.replication.snapshots import Repair, Snapshots
+from parkingd.protocol.replication.snapshots import Repair, SnapshotReceiver
 
 DIFFERING_MS: Final = 10_000
 """Replicas with the same context may differ for this long without a fault: one has dropped a
@@ -38,7 +38,7 @@ class Divergence:
     """Tracks the members whose checksums differ, and starts the repairs."""
 
     def __init__(
-        self, shared: NodeContext, checksum_polls: ChecksumPolls, snapshots: Snapshots
+        self, shared: NodeContext, checksum_polls: ChecksumPolls, snapshots: SnapshotReceiver
     ) -> None:
         self._shared = shared
         self._checksum_polls = checksum_polls

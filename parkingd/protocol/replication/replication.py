@@ -25,7 +25,7 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.context.deliveries import DeliveryPath
+from parkingd.protocol.context.delivery_paths import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.members import Acknowledgement, ContextReport, Member
 from parkingd.protocol.replica.context_limits import has_room_for
@@ -82,7 +82,7 @@ class Gap:
 
 
 @dataclass(slots=True)
-class ShortLog:
+class MissingEventSearch:
     """A search among the other members for events that one member's log no longer has."""
 
     member: str
@@ -131,7 +131,7 @@ class Replication:
         self._wants: dict[tuple[str, ReplicaId], tuple[Address | Route, Want]] = {}
         """By member and origin: the latest gap request, and the link of its answer."""
         self._pulls: dict[int, tuple[str, int]] = {}
-        self._short_log: ShortLog | None = None
+        self._search: MissingEventSearch | None = None
         self._joined_nonce = 0
         """The nonce at which the last snapshot was joined. Replies to earlier pulls show only how
         far behind this node was before the snapshot."""
@@ -373,7 +373,7 @@ class Replication:
         context = shared.replica.state.context
         is_behind = reply.behind and not context.covers(theirs)
         if is_behind and reply.nonce > self._joined_nonce:
-            self._on_short_log(member, theirs, now)
+            self._on_truncated_log(member, theirs, now)
         elif is_behind or (reply.more and fresh):
             self.pull_soon(member)
         else:
@@ -395,40 +395,40 @@ class Replication:
         self._send_back(member, theirs, now)
         self._compare_checksums(member, theirs, reply, now)
 
-    def _on_short_log(self, member: Member, theirs: CausalContext, now: Now) -> None:
+    def _on_truncated_log(self, member: Member, theirs: CausalContext, now: Now) -> None:
         """Handle a member whose log no longer has the missing events, perhaps because it has only
         just joined.
 
         Pull from up to `OTHERS_MAX` other members, preferring those whose own events are missing
         here. Request a snapshot only if none of them could help, or one has timed out.
         """
-        if self._short_log is None:
+        if self._search is None:
             context = self._shared.replica.state.context
             others = [m for m in self._shared.peers_in_lot() if m is not member]
             others.sort(key=lambda m: not context.missing(theirs, m.replica))
             del others[OTHERS_MAX:]
-            self._short_log = ShortLog(member.name, now.mono_ms, {m.name for m in others})
+            self._search = MissingEventSearch(member.name, now.mono_ms, {m.name for m in others})
             for other in others:
                 self.pull_soon(other)
-        short = self._short_log
-        short.asked.discard(member.name)
-        is_late = now.mono_ms - short.since_ms >= self._shared.settings.request_timeout_ms
-        if is_late or not short.asked:
-            self._short_log = None
+        search = self._search
+        search.asked.discard(member.name)
+        is_late = now.mono_ms - search.since_ms >= self._shared.settings.request_timeout_ms
+        if is_late or not search.asked:
+            self._search = None
             self._listener.on_log_too_short(member, now)
 
     def _on_search_reply(self, member: Member) -> None:
         """Record a member's reply during a search. When all have replied, pull again from the
         member with the short log, to check whether anything is still missing."""
-        short = self._short_log
-        if short is None:
+        search = self._search
+        if search is None:
             return
-        if member.name == short.member:
-            self._short_log = None
-        elif member.name in short.asked:
-            short.asked.discard(member.name)
-            first = self._shared.members.get(short.member)
-            if first is not None and not short.asked:
+        if member.name == search.member:
+            self._search = None
+        elif member.name in search.asked:
+            search.asked.discard(member.name)
+            first = self._shared.members.get(search.member)
+            if first is not None and not search.asked:
                 self.pull_soon(first)
 
     def _send_back(self, member: Member, theirs: CausalContext, now: Now) -> None:

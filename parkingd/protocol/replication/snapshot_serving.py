@@ -55,7 +55,7 @@ SERVED_MAX: Final = 4
 
 
 @dataclass(slots=True)
-class Serving:
+class OutgoingSnapshot:
     """A snapshot that is being sent to one peer."""
 
     route: Address | Route
@@ -81,7 +81,7 @@ class SnapshotServer:
         cannot freeze its state."""
         self._shared = shared
         self._is_joining = is_joining
-        self.serving: dict[Address | Route, Serving] = {}
+        self.serving: dict[Address | Route, OutgoingSnapshot] = {}
         """The transfers that have not ended, by route; read only."""
         self._last_nonces: dict[tuple[str, int, int], int] = {}
         """The nonce of the latest request from each process."""
@@ -135,7 +135,7 @@ class SnapshotServer:
             if not serving.has_begun and self._shared.replica.durable_seq >= serving.own_seq:
                 self._begin(serving)
 
-    def _frozen(self, receiver: Sender, nonce: int) -> Serving:
+    def _frozen(self, receiver: Sender, nonce: int) -> OutgoingSnapshot:
         shared, route = self._shared, receiver.link
         assert route is not None
         state = shared.replica.state
@@ -157,15 +157,15 @@ class SnapshotServer:
             header = replace(header, metadata=(), metadata_chunks=len(chunks))
             payloads = chain(chunks, payloads)
         checksum = state.checksums.snapshot_checksum()
-        return Serving(route, nonce, 0, shared.replica.own_seq, header, payloads, checksum)
+        return OutgoingSnapshot(route, nonce, 0, shared.replica.own_seq, header, payloads, checksum)
 
-    def _begin(self, serving: Serving) -> None:
+    def _begin(self, serving: OutgoingSnapshot) -> None:
         serving.has_begun = True
         self._shared.counters["snapshots_sent"] += 1
         self._shared.outbox.send(serving.route, replace(serving.header, nonce=serving.nonce))
         self._fill_window(serving)
 
-    def _fill_window(self, serving: Serving) -> None:
+    def _fill_window(self, serving: OutgoingSnapshot) -> None:
         send = self._shared.outbox.send
         while not serving.is_done and serving.sent < serving.acknowledged + CHUNK_CREDIT:
             payload = next(serving.payloads, None)
@@ -206,7 +206,7 @@ class SnapshotServer:
         return min(serving.deadline_ms for serving in self.serving.values())
 
 
-def _trailer_of(serving: Serving) -> SnapshotTrailer:
+def _trailer_of(serving: OutgoingSnapshot) -> SnapshotTrailer:
     return SnapshotTrailer(serving.nonce, serving.sent, serving.header.records, serving.checksum)
 
 

@@ -23,10 +23,10 @@ from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.errors import WireError
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.context.deliveries import DeliveryPath
+from parkingd.protocol.context.delivery_paths import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, Member
-from parkingd.protocol.replication.recovery import (
+from parkingd.protocol.replication.rerecording import (
     displaced,
     exits_first,
     record_again,
@@ -120,7 +120,7 @@ class SnapshotListener(Protocol):
         """The snapshot from this member was joined; ``member`` is None if it was aborted."""
 
 
-class Snapshots:
+class SnapshotReceiver:
     """Receives one snapshot at a time, and holds the `server` that sends them."""
 
     def __init__(

@@ -1,21 +1,21 @@
 """Anchors keep the reported occupancy of earlier times consistent with the cars inside now.
 
 A report computes the occupancy backwards from the cars that are inside now, so one miscounted
-journal line would shift every earlier peak. A node therefore computes the *drift*: the cars inside
-minus the sum of the counted changes. The drift is equal on all nodes that have the journal lines of
-all their events, and a late line leaves it unchanged. When the drift changes, the node stores it as
-the *anchor* of the current quarter-hour. A reader adds the difference between two anchors to the
-quarter-hour of the second.
+journal line would shift every earlier peak. A node therefore computes the *occupancy offset*: the
+cars inside minus the sum of the counted changes. The offset is equal on all nodes that have the
+journal lines of all their events, and a late line leaves it unchanged. When the offset changes, the
+node stores it as the *anchor* of the current quarter-hour. A reader adds the difference between two
+anchors to the quarter-hour of the second.
 
 An anchor is an absolute value. So two nodes that find the same error correct it once, and the next
 anchor undoes a wrong one.
 
-Under `count likely` the drift changes all day, because stays stop counting without a journal line.
+Under `count likely` the offset changes all day, because stays stop counting without a journal line.
 The anchor then also says how much of the change came before the peak of its quarter-hour.
 
 Counts expire, so the start of the sum moves once in an *epoch* (32 days), and that changes the
-drift. An anchor therefore has one drift for each of the next epochs as well. Two anchors are
-compared by the drifts whose sums have the same start.
+offset. An anchor therefore has one offset for each of the next epochs as well. Two anchors are
+compared by the offsets whose sums have the same start.
 """
 
 from __future__ import annotations
@@ -37,25 +37,25 @@ class AnchorFields(NamedTuple):
     """The numbers of an `Anchor` by name. The wire and the disk have them as one flat array."""
 
     at_ms: int
-    drift: int
+    offset: int
     is_baseline: int
     """1 if the anchor corrects nothing, else 0."""
-    later_drifts: tuple[int, ...]
-    """The drifts for the next epochs."""
+    later_offsets: tuple[int, ...]
+    """The offsets for the next epochs."""
     peak_excess: tuple[int, ...]
-    """Empty, unless the lot has `count likely`. The first number then says by how much the drift
+    """Empty, unless the lot has `count likely`. The first number then says by how much the offset
     was greater at the peak of the quarter."""
 
     @classmethod
     def of(cls, anchor: Anchor) -> AnchorFields:
         """Split a flat anchor into its fields."""
-        at_ms, drift, is_baseline, *rest = anchor
-        later_drifts, peak_excess = rest[:EPOCHS_SUMMED], rest[EPOCHS_SUMMED:]
-        return cls(at_ms, drift, is_baseline, tuple(later_drifts), tuple(peak_excess))
+        at_ms, offset, is_baseline, *rest = anchor
+        later_offsets, peak_excess = rest[:EPOCHS_SUMMED], rest[EPOCHS_SUMMED:]
+        return cls(at_ms, offset, is_baseline, tuple(later_offsets), tuple(peak_excess))
 
     def flat(self) -> Anchor:
         """The anchor as it is stored and sent."""
-        return self.at_ms, self.drift, self.is_baseline, *self.later_drifts, *self.peak_excess
+        return self.at_ms, self.offset, self.is_baseline, *self.later_offsets, *self.peak_excess
 
 
 def sum_start(quarter: int) -> int:
@@ -69,17 +69,16 @@ def epochs_between(earlier: int, later: int) -> int:
     return later // EPOCH_QUARTERS - earlier // EPOCH_QUARTERS
 
 
-def drifts_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
-    """The drift (the cars inside minus the sum of the counted changes) for this epoch and for the
-    next ones. ``changes`` has the net change in occupancy of each epoch in the sum."""
+def offsets_of(inside: int, changes: Sequence[int]) -> tuple[int, ...]:
+    """The occupancy offset for this epoch and for the next ones. ``changes`` has the net change in
+    occupancy of each epoch in the sum."""
     return tuple(accumulate(changes[:-1], initial=inside - sum(changes)))
 
 
-def drifts_in(anchor: Anchor) -> tuple[int, ...]:
-    """The drifts (the cars inside minus the counted changes) that this anchor has stored, beginning
-    with that of its own epoch."""
+def offsets_in(anchor: Anchor) -> tuple[int, ...]:
+    """The anchor's occupancy offsets, one for each epoch, beginning with its own."""
     fields = AnchorFields.of(anchor)
-    return fields.drift, *fields.later_drifts
+    return fields.offset, *fields.later_offsets
 
 
 def before_peak(anchor: Anchor, correction: int) -> int:
@@ -101,11 +100,11 @@ def corrections(anchors: Iterable[tuple[int, Anchor]]) -> dict[int, int]:
     """Quarter-hour -> the change in occupancy that its journal lines fail to show. ``anchors`` must
     ascend by quarter-hour."""
     changes = {}
-    for (previous, earlier), (quarter, (_, drift, is_baseline, *_)) in pairwise(anchors):
-        expected_drifts = drifts_in(earlier)
+    for (previous, earlier), (quarter, (_, offset, is_baseline, *_)) in pairwise(anchors):
+        expected_offsets = offsets_in(earlier)
         epoch = epochs_between(previous, quarter)
-        if is_baseline or epoch >= len(expected_drifts):
+        if is_baseline or epoch >= len(expected_offsets):
             continue
-        if drift != expected_drifts[epoch]:
-            changes[quarter] = drift - expected_drifts[epoch]
+        if offset != expected_offsets[epoch]:
+            changes[quarter] = offset - expected_offsets[epoch]
     return changes

@@ -34,9 +34,9 @@ Summary: TypeAlias = tuple[int, int]
 Anchor: TypeAlias = tuple[int, ...]
 """The result of comparing the counts with the record: see `anchors`.
 
-The numbers are the wall time of the comparison, the drift that it found, 1 for a baseline (which
-corrects nothing) or else 0, and the drifts for later epochs. Under `count likely` a last number
-says by how much the drift was greater at the peak of the quarter.
+The numbers are the wall time of the comparison, the offset that it found, 1 for a baseline (which
+corrects nothing) or else 0, and the offsets for later epochs. Under `count likely` a last number
+says by how much the offset was greater at the peak of the quarter.
 """
 
 

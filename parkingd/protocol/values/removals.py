@@ -14,7 +14,7 @@ from hashlib import blake2b
 
 from parkingd.core.cars.stays import VERB_REREAD, Stays
 from parkingd.core.cars.unmatched import settling_request
-from parkingd.core.count.notes import LEFT_EARLIER_NOTE, since_note
+from parkingd.core.count.replicated_facts import LEFT_EARLIER_NOTE, since_note
 from parkingd.core.events.kinds import WITHDRAWN_ENTRY, WITHDRAWN_EXIT, Removal
 from parkingd.core.events.records import (
     CAUSES,
@@ -135,13 +135,14 @@ def remembered_revision(revision: int, request: bytes) -> Removal:
 
 def visit_note(plate: str, ended: Sequence[Stay]) -> Removal:
     """The removal that tells the count when the ``ended`` stays began, so that the unmatched exit
-    of this plate counts as their end: see `core.count.notes`."""
+    of this plate counts as their end: see `core.count.replicated_facts`."""
     return Removal(plate, None, (), (since_note(ended),))
 
 
 def left_earlier_note(plate: str, ended: Sequence[Stay]) -> Removal:
     """The removal that tells the count that the car of these stays had left earlier, under a
-    similar plate. The exit that ended them belongs to a later visit: see `core.count.notes`."""
+    similar plate. The exit that ended them belongs to a later visit: see
+    `core.count.replicated_facts`."""
     return Removal(plate, None, (), (LEFT_EARLIER_NOTE, since_note(ended)))
 
 

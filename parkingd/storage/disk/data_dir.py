@@ -20,7 +20,8 @@ the id of the file system, the inode, and the generation of the inode where the 
 ``identity`` in place. The latest start in that database is older than the one in the file.
 
 The daemon cannot see that a whole disk was rolled back, as with the snapshot of a virtual machine.
-So a restarted node asks its members whether they hold later events of its replica id (`OwnId`).
+So a restarted node asks its members whether they hold later events of its replica id
+(`ReplicaIdCheck`).
 
 Nothing here follows a symbolic link that lies in the directory, and a new database is not created
 in a directory of another user: the owner could put links and files there.

@@ -26,7 +26,7 @@ from parkingd.protocol.history.past.verdicts import VERDICT, Line
 from parkingd.protocol.values.lines import LOCAL, WAS, Occurrence, without_detail, without_plate
 from parkingd.protocol.values.past import QuarterCounts, Taken, TakePage
 from parkingd.storage.history import journal_table, shared_lines
-from parkingd.storage.history.counter import STEP_LINES, Counter, Steps
+from parkingd.storage.history.counter import STEP_LINES, CountUpdater, Steps
 from parkingd.storage.history.counts_table import Quarters, counted_seq, first_kept
 from parkingd.storage.history.shared_lines import (
     DENIAL_TYPES,
@@ -70,11 +70,11 @@ class _OwnPlates:
         return bool(self._buckets[crc32((line.plate or "").encode()) % _PLATE_BUCKETS])
 
 
-class Copies:
+class JournalCopies:
     """The lines that one journal has copied from other nodes. Every method raises sqlite3.Error."""
 
     def __init__(
-        self, connection: sqlite3.Connection, quarters: Quarters, counter: Counter
+        self, connection: sqlite3.Connection, quarters: Quarters, counter: CountUpdater
     ) -> None:
         self._connection = connection
         self._quarters = quarters

@@ -46,7 +46,7 @@ quarters keep their earlier counts meanwhile."""
 UNJUDGED_SCHEMA: Final = "CREATE TABLE IF NOT EXISTS unjudged (seq INTEGER PRIMARY KEY)"
 
 
-class Counter:
+class CountUpdater:
     """The derived data of one journal. Every method raises sqlite3.Error."""
 
     def __init__(self, connection: sqlite3.Connection, quarters: Quarters) -> None:
@@ -259,46 +259,45 @@ class Counter:
         self._is_anchor_due, self._oldest_new = False, None
         changes = self._quarters.changes_in_sum(quarter)
         if not inside and all(it is None for it in changes):
-            return  # An empty node may yet join a lot that has another drift.
-        drifts = anchors.drifts_of(inside, [it or 0 for it in changes])
+            return  # An empty node may yet join a lot that has another offset.
+        offsets = anchors.offsets_of(inside, [it or 0 for it in changes])
         counts = self._quarters.get(quarter).counts
         excess = () if peak is None else (peak - inside - (counts.rise - counts.more),)
-        self._put_anchor(quarter, at_ms, drifts, excess, is_baseline=is_baseline)
+        self._put_anchor(quarter, at_ms, offsets, excess, is_baseline=is_baseline)
         # An anchor that a fast clock has put into the future would undo the correction.
         later_anchors = self._quarters.anchors(quarter + 1, anchors.horizon(quarter))
         if later_anchors:
             last, _ = later_anchors[-1]
             if last > quarter:
-                drifts = drifts[anchors.epochs_between(quarter, last) :]
-                self._put_anchor(last, at_ms, drifts, (), is_baseline=is_baseline)
+                offsets = offsets[anchors.epochs_between(quarter, last) :]
+                self._put_anchor(last, at_ms, offsets, (), is_baseline=is_baseline)
 
     def _put_anchor(
         self,
         quarter: int,
         at_ms: int,
-        drifts: tuple[int, ...],
+        offsets: tuple[int, ...],
         excess: tuple[int, ...],
         *,
         is_baseline: bool,
     ) -> None:
-        """Store these drifts (the cars inside minus the counted changes) as the anchor of this
-        quarter-hour. See `values.anchors`.
+        """Store these occupancy offsets as the anchor of this quarter-hour. See `values.anchors`.
 
         Nothing is stored if the latest anchor up to this quarter-hour is of the same epoch and has
         the same values. ``excess``: see `AnchorFields.peak_excess`.
         """
         for latest, anchor in self._quarters.anchors(quarter + 1, quarter):
-            stored_drifts = anchors.drifts_in(anchor)[: len(drifts)]
+            stored_offsets = anchors.offsets_in(anchor)[: len(offsets)]
             has_excess = not excess or latest < quarter or anchor[-1:] == excess
             if (
-                stored_drifts == drifts
+                stored_offsets == offsets
                 and has_excess
                 and not anchors.epochs_between(latest, quarter)
             ):
                 return
             at_ms = max(at_ms, anchor[0] + 1)
         old = self._quarters.get(quarter)
-        new_anchor = (at_ms, drifts[0], int(is_baseline), *drifts[1:], *excess)
+        new_anchor = (at_ms, offsets[0], int(is_baseline), *offsets[1:], *excess)
         counts = old.counts._replace(anchor=merged_anchor(old.counts.anchor, new_anchor))
         self._quarters.put(quarter, old, old._replace(counts=counts))
         self.must_commit = True

@@ -265,7 +265,7 @@ class Quarters:
         )
         with decoding("an anchor"):
             rows = json.loads(self._connection.execute(sql, (first, last)).fetchone()[0])
-            return sorted((it, (at, drift, *rest)) for it, (at, drift, *rest) in rows)
+            return sorted((it, (at, offset, *rest)) for it, (at, offset, *rest) in rows)
 
     def expire(self, lines_before_ms: int) -> None:
         """Delete expired counts. Journal lines from before this wall time have expired."""

@@ -10,8 +10,8 @@ from typing import Final
 from parkingd.protocol.history.past.group_usage import GroupReplay
 from parkingd.protocol.history.past.verdicts import Line, order, replay_ms
 from parkingd.protocol.values.past import GroupUsages, ReadGroupUsage
-from parkingd.storage.history.beginnings import shared_beginning_ms
 from parkingd.storage.history.counter import Steps
+from parkingd.storage.history.journal_start import shared_beginning_ms
 from parkingd.storage.history.shared_lines import FIRST_COPY, position_of, select, select_after
 
 PAGE_LINES: Final = 200

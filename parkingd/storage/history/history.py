@@ -3,8 +3,8 @@
 They form this node's replica of the *shared past*, the combined journal of all nodes: see
 `protocol.values.past`.
 
-`History` has no thread and no clock, so the simulator runs it on a database in memory. Its methods
-need an open transaction, and raise sqlite3.Error. Long work is returned as `Steps`.
+`History` has no thread and no clock, so the simulator runs it on a database in memory. Its
+methods need an open transaction, and raise sqlite3.Error. Long work is returned as `Steps`.
 
 Invariants:
   1. An event has one line in the shared past.
@@ -26,9 +26,8 @@ from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import journal_table, shared_lines
-from parkingd.storage.history.beginnings import shared_beginning_ms
-from parkingd.storage.history.copies import Copies
-from parkingd.storage.history.counter import UNJUDGED_SCHEMA, Counter, Steps
+from parkingd.storage.history.copies import JournalCopies
+from parkingd.storage.history.counter import UNJUDGED_SCHEMA, CountUpdater, Steps
 from parkingd.storage.history.counts_table import (
     COUNTS_SCHEMA,
     Counts,
@@ -39,6 +38,7 @@ from parkingd.storage.history.counts_table import (
     put_counted_seq,
 )
 from parkingd.storage.history.group_lines import read_group_usage
+from parkingd.storage.history.journal_start import shared_beginning_ms
 from parkingd.storage.history.office_lines import LatestLines, find_plates
 from parkingd.storage.history.past_search import read_past
 from parkingd.storage.history.shared_lines import (
@@ -95,8 +95,8 @@ class History:
     def __init__(self, connection: sqlite3.Connection) -> None:
         self.connection = connection
         self._quarters = Quarters(connection)
-        self._counter = Counter(connection, self._quarters)
-        self._copies = Copies(connection, self._quarters, self._counter)
+        self._counter = CountUpdater(connection, self._quarters)
+        self._copies = JournalCopies(connection, self._quarters, self._counter)
         self._latest = LatestLines(connection)
         self._last_latest: tuple[tuple[values.ReadLatest, int], values.Latest] | None = None
         """The last answer, which is valid for its query until the database changes."""

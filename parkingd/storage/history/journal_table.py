@@ -31,7 +31,7 @@ from parkingd.protocol.values.lines import (
 from parkingd.storage.disk.columns import SIGN, signed
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value, insert_rows
-from parkingd.storage.history.beginnings import own_beginning_ms
+from parkingd.storage.history.journal_start import own_beginning_ms
 from parkingd.storage.history.shared_lines import DUPLICATE, FIRST_COPY, UNINDEXED_SUFFIX
 
 LINES_READ_MAX: Final = 10_000

@@ -18,7 +18,7 @@ from operator import itemgetter
 from typing import Final, TypeVar, cast
 
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
-from parkingd.protocol.history.past.released import CONFLICT, kept_verdicts
+from parkingd.protocol.history.past.legacy_counts import CONFLICT, kept_verdicts
 from parkingd.protocol.history.past.verdicts import (
     JUDGED_TYPES,
     REPEAT_LINES,

@@ -41,7 +41,7 @@ from parkingd.protocol.api.facts import (
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.outbox import NOTHING
 from parkingd.protocol.wire.messages import Heartbeat, Message, Sender
-from parkingd.storage.disk.pace import HANG_S
+from parkingd.storage.disk.latency import HANG_S
 from tests.sim.engine.clock import MachineClock
 from tests.sim.engine.digest import Digest
 from tests.sim.engine.disk import FakeDisk

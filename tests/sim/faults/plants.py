@@ -12,7 +12,7 @@ from contextlib import AbstractContextManager, contextmanager
 from typing import Any, TypeAlias
 
 from parkingd.carpark.admission import forwarding, quotas
-from parkingd.carpark.admission.entering import Entering
+from parkingd.carpark.admission.gate_admission import GateAdmission
 from parkingd.carpark.admission.local import LocalAdmission
 from parkingd.carpark.device_status import exchange
 from parkingd.carpark.lanes import approaches, pulses
@@ -26,13 +26,13 @@ from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SEQ, TIME, stay_cause
 from parkingd.core.events.terms import Phase, Terms, weekly_phase
-from parkingd.core.lot import access, gates, texts, timetables
+from parkingd.core.lot import access, chunked_registers, gates, timetables
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.node.readiness import Readiness
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.cluster.membership.address_book import AddressBook
@@ -40,16 +40,16 @@ from parkingd.protocol.cluster.membership.failure_detector import FailureDetecto
 from parkingd.protocol.context.journal import Journal
 from parkingd.protocol.context.late_requests import LateRequests
 from parkingd.protocol.context.outbox import Replies
+from parkingd.protocol.history.journal_sync import pull
+from parkingd.protocol.history.journal_sync.sync_context import SyncContext
 from parkingd.protocol.history.past import merging, verdicts
-from parkingd.protocol.history.past_exchange import copying
-from parkingd.protocol.history.past_exchange.access import Access
 from parkingd.protocol.identity.handover import Handovers
 from parkingd.protocol.identity.name_conflicts import NameConflicts
-from parkingd.protocol.identity.own_id import OwnId
+from parkingd.protocol.identity.replica_id_check import ReplicaIdCheck
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication import replication, tombstone_collector
 from parkingd.protocol.replication.replication import Replication
-from parkingd.protocol.replication.snapshots import Snapshots
+from parkingd.protocol.replication.snapshots import SnapshotReceiver
 from parkingd.protocol.replication.tombstone_collector import TombstoneCollector
 from parkingd.protocol.values.lines import ErasedLines
 from parkingd.storage.history import shared_lines
@@ -117,9 +117,9 @@ def tombstones_collected_by_age_alone() -> Iterator[None]:
 @plant
 def snapshot_chunks_applied_early() -> Iterator[None]:
     """A non-empty replica applies a snapshot chunk by chunk and keeps serving meanwhile."""
-    receive_header = Snapshots.receive_header
+    receive_header = SnapshotReceiver.receive_header
 
-    def streaming(self: Snapshots, sender: Any, header: Any, now: Any) -> None:
+    def streaming(self: SnapshotReceiver, sender: Any, header: Any, now: Any) -> None:
         receive_header(self, sender, header, now)
         receiving = self.receiving
         if receiving is not None and receiving.header is header:
@@ -129,7 +129,10 @@ def snapshot_chunks_applied_early() -> Iterator[None]:
     def keeping(self: Replica) -> None:
         """Keep the applied part of an aborted snapshot."""
 
-    with replaced(Snapshots, "receive_header", streaming), replaced(Replica, "wipe", keeping):
+    with (
+        replaced(SnapshotReceiver, "receive_header", streaming),
+        replaced(Replica, "wipe", keeping),
+    ):
         yield
 
 
@@ -163,12 +166,12 @@ def dots_reused_after_disk_loss() -> Iterator[None]:
         crash(self, rng, keep=keep, torn=torn)
         self._image.replica = replica
 
-    def unchecked(self: OwnId, member: str, theirs: Any, told: Any = None) -> None:
+    def unchecked(self: ReplicaIdCheck, member: str, theirs: Any, told: Any = None) -> None:
         self._unconfirmed.discard(member)
 
     with (
         replaced(FakeDisk, "crash", crash_keeping_id),
-        replaced(OwnId, "on_context", unchecked),
+        replaced(ReplicaIdCheck, "on_context", unchecked),
     ):
         yield
 
@@ -318,22 +321,22 @@ def epoch_not_checked_at_the_gate() -> Iterator[None]:
 @plant
 def moves_without_damping() -> Iterator[None]:
     """Gates are rebalanced at every view change, to any live node."""
-    rebalance = Gates._rebalance
+    rebalance = GateOwnership._rebalance
 
-    def always(self: Gates, *rest: Any) -> bool:
+    def always(self: GateOwnership, *rest: Any) -> bool:
         return True
 
-    def at_once(self: Gates, live: Any, now: Any) -> None:
+    def at_once(self: GateOwnership, live: Any, now: Any) -> None:
         self._view_ms = now.mono_ms - self._shared.settings.stable_view_ms
         rebalance(self, live, now)
 
-    def served(self: Gates, gate: int, now: Any) -> bool:
+    def served(self: GateOwnership, gate: int, now: Any) -> bool:
         return self.served_under(gate) is not None
 
     with (
-        replaced(Gates, "_may_receive", always),
-        replaced(Gates, "_may_move", served),
-        replaced(Gates, "_rebalance", at_once),
+        replaced(GateOwnership, "_may_receive", always),
+        replaced(GateOwnership, "_may_move", served),
+        replaced(GateOwnership, "_rebalance", at_once),
     ):
         yield
 
@@ -342,10 +345,10 @@ def moves_without_damping() -> Iterator[None]:
 def gates_served_after_a_pause() -> Iterator[None]:
     """A node resumes after a long pause and serves its gates without contacting its peers."""
 
-    def nothing(self: Gates) -> None:
+    def nothing(self: GateOwnership) -> None:
         """Keep serving."""
 
-    with replaced(Gates, "stop", nothing):
+    with replaced(GateOwnership, "stop", nothing):
         yield
 
 
@@ -353,19 +356,19 @@ def gates_served_after_a_pause() -> Iterator[None]:
 def leaving_without_a_hand_over() -> Iterator[None]:
     """A node leaves gracefully without handing its gates over."""
 
-    def nothing(self: Gates, now: Any) -> None:
+    def nothing(self: GateOwnership, now: Any) -> None:
         self.is_leaving = True
 
-    def drained(self: Gates, now: Any) -> bool:
+    def drained(self: GateOwnership, now: Any) -> bool:
         return True
 
-    def idle(self: Gates, live: Any, now: Any) -> None:
+    def idle(self: GateOwnership, live: Any, now: Any) -> None:
         """Hand over no gate."""
 
     with (
-        replaced(Gates, "leave", nothing),
-        replaced(Gates, "is_drained", drained),
-        replaced(Gates, "_hand_over", idle),
+        replaced(GateOwnership, "leave", nothing),
+        replaced(GateOwnership, "is_drained", drained),
+        replaced(GateOwnership, "_hand_over", idle),
     ):
         yield
 
@@ -374,10 +377,10 @@ def leaving_without_a_hand_over() -> Iterator[None]:
 def retried_entry_recorded_twice() -> Iterator[None]:
     """A retried entry request is treated as new, so one car gets two records."""
 
-    def never(self: Entering, car: Any) -> bool:
+    def never(self: GateAdmission, car: Any) -> bool:
         return False
 
-    with replaced(Entering, "_replay_if_repeated", never):
+    with replaced(GateAdmission, "_replay_if_repeated", never):
         yield
 
 
@@ -480,10 +483,10 @@ def addresses_of_members_forgotten() -> Iterator[None]:
 def minting_before_the_rollback_check() -> Iterator[None]:
     """A node with a rolled-back disk reuses old sequence numbers until a peer objects."""
 
-    def is_sure(self: OwnId) -> bool:
+    def is_sure(self: ReplicaIdCheck) -> bool:
         return self._given_up is None
 
-    with replaced(OwnId, "is_sure", property(is_sure)):
+    with replaced(ReplicaIdCheck, "is_sure", property(is_sure)):
         yield
 
 
@@ -660,7 +663,7 @@ def owner_asked_only_directly() -> Iterator[None]:
 
     with (
         replaced(forwarding.Forwarding, "_hops", only_owner),
-        replaced(Gates, "take_over", lambda *_: False),
+        replaced(GateOwnership, "take_over", lambda *_: False),
     ):
         yield
 
@@ -747,7 +750,7 @@ def camera_message_survives_forget() -> Iterator[None]:
 @plant
 def tables_share_their_registers() -> Iterator[None]:
     """Every version of a table is written to the same registers."""
-    with replaced(texts, "_piece_key", lambda place, index: f"P{'a' * 13}{index:02}"):
+    with replaced(chunked_registers, "_piece_key", lambda place, index: f"P{'a' * 13}{index:02}"):
         yield
 
 
@@ -767,13 +770,13 @@ def share_taken_after_a_goodbye() -> Iterator[None]:
 @plant
 def late_failover() -> Iterator[None]:
     """The gates of a dead node are claimed 2 s after its death was declared."""
-    original = Gates._rebalance
+    original = GateOwnership._rebalance
 
-    def late(self: Gates, live: Any, now: Any) -> None:
+    def late(self: GateOwnership, live: Any, now: Any) -> None:
         if now.mono_ms - self._view_ms >= 2_000:
             original(self, live, now)
 
-    with replaced(Gates, "_rebalance", late):
+    with replaced(GateOwnership, "_rebalance", late):
         yield
 
 
@@ -791,14 +794,14 @@ def copies_numbered_as_own_lines() -> Iterator[None]:
 @plant
 def lines_copied_before_their_events() -> Iterator[None]:
     """A page is stored although the node lacks events of its sender."""
-    with replaced(copying, "from_wire", lambda _: CausalContext()):
+    with replaced(pull, "from_wire", lambda _: CausalContext()):
         yield
 
 
 @plant
 def expired_lines_copied() -> Iterator[None]:
     """A node takes every line that a member still has."""
-    with replaced(Access, "oldest_ms", lambda *_: 0):
+    with replaced(SyncContext, "oldest_ms", lambda *_: 0):
         yield
 
 

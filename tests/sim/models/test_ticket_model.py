@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 
-from parkingd.carpark.notifications.arrivals import Arrival, Arrivals
+from parkingd.carpark.notifications.arrivals import Arrival, WatchedArrivals
 from parkingd.client.operations.export import export_list
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.document_values import rfc3339
@@ -321,7 +321,7 @@ class Manager:
             expected = (cell for _, _, cell in calendar.periods(plate))
             assert periods == [{name: it.get(name, "") for name in FACTS} for it in expected]
             arrival = Arrival(plate, "", "", now.wall_ms, now.wall_ms)
-            told, _ = Arrivals(node._shared, None)._listing(RECIPIENT, arrival) or ("", "")
+            told, _ = WatchedArrivals(node._shared, None)._listing(RECIPIENT, arrival) or ("", "")
             marked = "marked" if cells[0].get("group") == "guests" else ""
             assert told == ("blocked" if standing == "blocked" else marked)
 

@@ -149,7 +149,7 @@ class OwnershipChecker:
         made = MintedClaim(self._cluster.time_ms, event, claim)
         self._made.setdefault(claim.gate, []).append(made)
         if claim.phase == PHASE_RELEASED:
-            if not node._leaving.is_leaving:
+            if not node._shutdown.is_leaving:
                 self._check_move(machine, claim, known)
             return
         if before is not None and before.owner != machine.name:
@@ -441,7 +441,7 @@ class OwnershipChecker:
 
     def _is_leaving(self, index: int) -> bool:
         node = self._cluster.machines[index].node
-        return node is None or node._leaving.is_leaving
+        return node is None or node._shutdown.is_leaving
 
 
 def _claimant_of(claim: Claim) -> Claimant:

@@ -10,8 +10,8 @@ import json
 from typing import TYPE_CHECKING, Final
 
 from parkingd.core.events.kinds import Setting
+from parkingd.core.lot.chunked_registers import ChunkedRegisters, head_of, is_text_key
 from parkingd.core.lot.device_tables import text_of
-from parkingd.core.lot.texts import Texts, head_of, is_text_key
 from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from tests.sim.safety.history import Violation
 
@@ -68,7 +68,7 @@ class DeviceSettings:
         """Check that the node has each table that was written last, and would have it after a
         restart too."""
         self._check_whole(name, node)
-        metadata, restarted, wanted = node.state.metadata, Texts(), set()
+        metadata, restarted, wanted = node.state.metadata, ChunkedRegisters(), set()
         for body in (event.body for event in metadata.events.values()):
             if isinstance(body, Setting) and is_text_key(body.key):
                 restarted.absorb(body.key, body.value)

@@ -32,7 +32,7 @@ from parkingd.protocol.api.facts import (
 from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import store as store_module
-from parkingd.storage.disk import pace
+from parkingd.storage.disk import latency
 from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION, DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
@@ -753,7 +753,7 @@ def test_a_hung_disk_counts_as_failed_until_a_commit_completes_in_time(
 
 
 def test_disk_latency_can_be_read_while_commits_finish() -> None:
-    measured, is_over = pace.DiskLatency(), threading.Event()
+    measured, is_over = latency.DiskLatency(), threading.Event()
 
     def write() -> None:
         while not is_over.is_set():
@@ -774,8 +774,8 @@ def test_disk_latency_can_be_read_while_commits_finish() -> None:
 def test_a_slow_disk_is_reported_while_it_is_slow(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(pace, "COMMITS_MIN", 2)
-    monkeypatch.setattr(pace, "SLOW_MS", 200)
+    monkeypatch.setattr(latency, "COMMITS_MIN", 2)
+    monkeypatch.setattr(latency, "SLOW_MS", 200)
     rest = DiskStall(monkeypatch)
     node = Node(tmp_path / "n")
     node.commit(record(1))

@@ -42,8 +42,8 @@ EXPIRY_S: Final = 30.0
 """The real time in which a node must have deleted what has expired."""
 
 HEADER: Final = (
-    "  day  members  inside    lines  tombstones  file MB  used MB  ann MB  bob MB  start s   real s"
-    "  peaks MB"
+    "  day  members  inside    lines  tombstones  file MB  used MB  ann MB  bob MB  start s"
+    "   real s  peaks MB"
 )
 
 

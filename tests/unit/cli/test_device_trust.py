@@ -24,7 +24,7 @@ def test_only_the_certificates_of_a_ca_file_are_sent(tmp_path):
 
 
 @pytest.mark.parametrize("file", ["[x", "gates = 1", "mqtt.ca = 1", 'mqtt.ca = "-----BEGIN" # x'])
-def test_any_other_file_is_sent_as_it_is(file, tmp_path):
+def test_a_file_that_names_no_ca_file_is_sent_unchanged(file, tmp_path):
     assert with_ca_files(file, tmp_path) == file
 
 

@@ -8,7 +8,7 @@ from parkingd.node.readiness import FIRST_EXCHANGE_TIMEOUT_MS
 from parkingd.protocol.api.commands import AskToEnter, Leave, SetGates, Track
 from parkingd.protocol.api.facts import StorageFailed
 from parkingd.protocol.api.outcomes import Decision, Entry
-from parkingd.protocol.identity.own_id import SUPERSEDED
+from parkingd.protocol.identity.replica_id_check import SUPERSEDED
 from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until
@@ -74,7 +74,7 @@ def test_an_owner_keeps_deciding_under_a_new_id_whose_join_no_member_can_store()
     stage.pass_ms(5_000)
     assert b.node._gates.served() == [1]
     a.commits = False
-    b.node._own_id.give_up(SUPERSEDED)
+    b.node._id_check.give_up(SUPERSEDED)
     wait_until(stage, lambda: b.has_logged("replica_renewed"))
     assert admits(b, "KB1")
 

@@ -85,7 +85,9 @@ def test_a_run_is_appended_once_and_read_by_every_node_that_lacks_it(fake: EtcdF
     ], "a node that holds a part of a run gets the whole run"
 
 
-def test_a_request_for_the_next_turn_reaches_the_node_that_appends(fake: EtcdFake) -> None:
+def test_a_node_that_appends_to_the_agreed_log_learns_which_node_wants_to_append_next(
+    fake: EtcdFake,
+) -> None:
     end = f"{FIRST.head} {LOT}"
     facts = ask(
         found(1),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.storage.disk.pace import DiskLatency
+from parkingd.storage.disk.latency import DiskLatency
 
 
 @pytest.mark.parametrize(

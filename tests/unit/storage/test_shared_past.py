@@ -665,7 +665,7 @@ def test_stays_that_expired_before_the_peak_of_a_quarter_lower_it(peak: int, ris
 
 
 @pytest.mark.parametrize("age_ms", [DAY_MS, 300 * DAY_MS, 390 * DAY_MS])
-def test_an_imported_car_is_no_drift(age_ms: int) -> None:
+def test_an_imported_car_is_no_offset(age_ms: int) -> None:
     history = History.in_memory()
     census(history, 0, 1, line(0, "entered", "A"))
     imported = line(1, "entered", "B")._replace(at_ms=MONDAY_MS - age_ms)
@@ -681,7 +681,7 @@ def test_a_late_entry_of_a_car_that_has_left_does_not_shift_earlier_peaks(age_ms
     assert sum(more for _, more, _ in census(history, 4, 1, late)) == 1
 
 
-def test_counts_that_leave_the_sum_are_no_drift() -> None:
+def test_counts_that_leave_the_sum_are_no_offset() -> None:
     history, later = History.in_memory(), (EPOCHS_SUMMED + 2) * EPOCH_QUARTERS
     census(history, 0, 1, line(0, "entered", "A"))
     found = census(history, later, 2, line(later * QUARTER_MS, "entered", "B"))
@@ -700,7 +700,7 @@ def test_the_first_comparison_of_an_epoch_corrects_a_change_that_the_lines_lack(
     assert found == [[FIRST - 300 * 96, 1, 1], [FIRST + later, 4, 4]]
 
 
-def test_an_imported_car_that_leaves_the_sum_with_the_epoch_is_no_drift() -> None:
+def test_an_imported_car_that_leaves_the_sum_with_the_epoch_is_no_offset() -> None:
     history, oldest = History.in_memory(), sum_start(FIRST)
     census(history, 0, 1, line(0, "entered", "A"))
     census(history, 4, 2, line(1, "entered", "B")._replace(at_ms=oldest * QUARTER_MS))

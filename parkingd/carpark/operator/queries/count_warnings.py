@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.cars.stays import OLDEST_MIN, stay_since_ms
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.silent_exits import is_silent
 from parkingd.core.lot.devices import IN
 from parkingd.core.lot.registers import CLOSED, COUNT, STAY_HOURS
@@ -48,7 +48,7 @@ class CountWarnings:
             self._key = key
         return self._warnings
 
-    def _silent_exits(self, state: LotState, history: History) -> Iterator[NodeWarning]:
+    def _silent_exits(self, state: LotState, history: VisitHistory) -> Iterator[NodeWarning]:
         metadata, now = state.metadata, state.count.now
         for gate, exits in sorted(history.exit_times.items()):
             lane = metadata.devices.gates.get(gate)

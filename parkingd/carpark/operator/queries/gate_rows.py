@@ -12,7 +12,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
 from parkingd.protocol.api.outcomes import GateRow, weekly_hours
 from parkingd.protocol.cluster.gates.claims import Claims
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext
 
 SERVED: Final = "served"
@@ -29,7 +29,7 @@ _WARNINGS: Final = {UNOWNED: WarningKind.GATES_UNOWNED, CONTESTED: WarningKind.G
 class GateRows:
     """The gates as one node sees them."""
 
-    def __init__(self, shared: NodeContext, claims: Claims, gates: Gates) -> None:
+    def __init__(self, shared: NodeContext, claims: Claims, gates: GateOwnership) -> None:
         self._shared = shared
         self._claims = claims
         self._gates = gates

@@ -8,11 +8,11 @@ from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.endpoints import OFFICE_SLOT
 from parkingd.carpark.device_status.exchange import ReportExchange
-from parkingd.carpark.device_status.overview import Overview
+from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.device_status.states import OfficeAddress
 from parkingd.carpark.operator.known_plates import KnownPlates
 from parkingd.carpark.operator.queries.gate_rows import GateRows
-from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import Setting
@@ -106,14 +106,14 @@ class OfficeQueries:
     def __init__(
         self,
         shared: NodeContext,
-        reports: Reports,
+        status_queries: StatusQueries,
         gates: GateRows,
-        devices: Overview,
+        devices: DeviceOverview,
         exchange: ReportExchange,
         has_barrier: Callable[[int], bool],
     ) -> None:
         self._shared = shared
-        self._reports = reports
+        self._status_queries = status_queries
         self._gates = gates
         self._devices = devices
         self._exchange = exchange
@@ -157,16 +157,16 @@ class OfficeQueries:
 
     def view(self, now: Now) -> OfficeView:
         """The present state of the car park, for the office's first view."""
-        reports = self._reports
+        status_queries = self._status_queries
         rows = self._gates.rows(now)
         urls = {it.node: it.state.url for it in self._exchange.reports(OfficeAddress)}
         return OfficeView(
-            reports.lot(now) if self._shared.has_lot else None,
+            status_queries.lot(now) if self._shared.has_lot else None,
             GateList(rows),
             [self._lane(row.gate, now) for row in rows],
             self._devices.devices(now),
-            worst_first(reports.assess(rows, now).warnings),
-            [(it, urls.get(it.name)) for it in reports.members(now).items],
+            worst_first(status_queries.assess(rows, now).warnings),
+            [(it, urls.get(it.name)) for it in status_queries.members(now).items],
         )
 
     def _lane(self, gate: int, now: Now) -> LaneFacts:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.core.cars.unmatched import UNREAD_COST, may_have_been, unmatched_exits
 from parkingd.core.events.records import RequestEffect, dot_of, effect_dot
 from parkingd.core.plates.normalization import is_unreadable
@@ -43,15 +43,15 @@ ALIKE_MAX: Final = 5
 class Repairs:
     """The conflicts and unmatched exits that one node knows of."""
 
-    def __init__(self, shared: NodeContext, reports: Reports) -> None:
+    def __init__(self, shared: NodeContext, status_queries: StatusQueries) -> None:
         self._shared = shared
-        self._reports = reports
+        self._status_queries = status_queries
 
     def conflict_pages(self) -> Iterator[ConflictList]:
         """Every stay of every plate that is inside more than once, by plate and time."""
         plates = sorted(self._shared.replica.state.stays.conflicts)
         for start in range(0, max(1, len(plates)), CONFLICTS_PAGE):
-            rows = self._reports.rows(plates[start : start + CONFLICTS_PAGE])
+            rows = self._status_queries.rows(plates[start : start + CONFLICTS_PAGE])
             yield ConflictList(tuple(sorted(filter(_is_in_conflict, rows))))
 
     def unmatched_pages(self, dot: Dot | None) -> Iterator[UnmatchedList]:
@@ -99,7 +99,7 @@ class Repairs:
                 if may_have_been(stay, time):
                     suggested[candidate] = None
                     dots.add(dot_of(stay))
-        stays = self._reports.rows(list(suggested))
+        stays = self._status_queries.rows(list(suggested))
         rows = tuple(row for row in stays if _row_dot(row) in dots)
         name = state.metadata.name_of(origin)
         return (plate, physical_ms(time), gate, name, origin, seq, rows)

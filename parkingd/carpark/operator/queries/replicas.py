@@ -32,8 +32,8 @@ from parkingd.protocol.api.replica_outcomes import (
     ReplicaRow,
     ReplicaState,
 )
-from parkingd.protocol.cluster.membership.attendance import Attendance
-from parkingd.protocol.context.deliveries import DeliveryPath
+from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
+from parkingd.protocol.context.delivery_paths import DeliveryPath
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, ContextReport, Member, MemberState
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery
@@ -66,9 +66,9 @@ class Refresh:
 class ReplicaQueries:
     """Runs the requests `replicas` of one node."""
 
-    def __init__(self, shared: NodeContext, attendance: Attendance) -> None:
+    def __init__(self, shared: NodeContext, expected_members: ExpectedMembers) -> None:
         self._shared = shared
-        self._attendance = attendance
+        self._expected_members = expected_members
         self.refreshes: dict[int, Refresh] = {}
         """The requests that have no response yet, by nonce; read only."""
 
@@ -134,9 +134,9 @@ class ReplicaQueries:
     def _members(self, own: _Known, now: Now) -> list[_Known]:
         """The other nodes, except those that have gone and that nobody waits for."""
         state = self._shared.replica.state
-        states = self._attendance.states(now)
-        ids = {member.name: member.replica for member in self._attendance.reached()}
-        ids |= {each.name: each.replica for each in self._attendance.unreached(now)}
+        states = self._expected_members.states(now)
+        ids = {member.name: member.replica for member in self._expected_members.reached()}
+        ids |= {each.name: each.replica for each in self._expected_members.unreached(now)}
         found = []
         for name, replica in ids.items():
             if states[name] is not ALIVE and replica in state.metadata.released:

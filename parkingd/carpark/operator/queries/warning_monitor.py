@@ -16,7 +16,7 @@ from typing import Final
 
 from parkingd.carpark.health.site import Assessment
 from parkingd.carpark.operator.queries.gate_rows import UNOWNED, GateRows
-from parkingd.carpark.operator.queries.reports import Reports
+from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
@@ -37,14 +37,14 @@ class WarningMonitor:
         self,
         shared: NodeContext,
         gates: GateRows,
-        reports: Reports,
+        status_queries: StatusQueries,
         is_storing_copies: Callable[[], bool],
         now: Now,
     ) -> None:
         self._shared = shared
         self._is_storing_copies = is_storing_copies
         self._gates = gates
-        self._reports = reports
+        self._status_queries = status_queries
         self._warnings: dict[object, tuple[NodeWarning, int]] = {}
         """Identity -> the warning, and when it was last seen."""
         self._unowned: dict[int, bool] = {}
@@ -76,7 +76,7 @@ class WarningMonitor:
         if anomalies := shared.replica.state.stays.anomalies:
             shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
             anomalies.clear()
-        site = self._reports.assess(rows, now)
+        site = self._status_queries.assess(rows, now)
         logged = set(shared.outbox.warned)
         for warning in site.warnings:
             key = warning.identity

@@ -11,7 +11,12 @@ from collections.abc import Sequence
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
-from parkingd.core.count.notes import COUNTED_NOTE, earlier_tombstones, kept_tombstones, since_note
+from parkingd.core.count.replicated_facts import (
+    COUNTED_NOTE,
+    earlier_tombstones,
+    kept_tombstones,
+    since_note,
+)
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
@@ -191,7 +196,7 @@ def mint_exit(
     - ``is_provisional``: a clock correction may move this exit before other exits, so it replaces
       no other exit.
     - ``slow_until``: a backdated exit removes no stay or tombstone from before this time, because a
-      slow clock may have stamped it. See `slow_times`.
+      slow clock may have stamped it. See `correctable_times`.
     """
     stays = replica.state.stays
     visible = [stay for stay in stays.visible(plate) if stay is not misread]
@@ -252,7 +257,7 @@ def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
 
 def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     """The field ``causes`` for the removal of stays whose exit was missed: the ids of their
-    requests, and the notes that the count needs about them (see `core.count.notes`)."""
+    requests, and the notes that the count needs about them (see `core.count.replicated_facts`)."""
     notes = [since_note(known)] if known and state.metadata.is_likely else []
     if any(map(state.count.is_counted_by_hand, known)):
         notes.insert(0, COUNTED_NOTE)

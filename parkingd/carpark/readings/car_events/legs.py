@@ -62,7 +62,7 @@ _LATER_LEG: Final = b"\xffleg"
 
 
 class Leg(NamedTuple):
-    """One entry or exit of a passage (one car at one gate), as its request id has recorded it."""
+    """One entry or exit of a passage, as its request id has recorded it."""
 
     id: bytes
     plate: str
@@ -88,13 +88,12 @@ def derived_id(request: bytes, purpose: str) -> bytes:
 
 
 def is_later_leg(request: bytes) -> bool:
-    """Whether this is the request id of an entry or exit that is not the first of its passage (one
-    car at one gate)."""
+    """Whether this is the request id of an entry or exit that is not the first of its passage."""
     return request.endswith(_LATER_LEG, 0, -1)
 
 
 def next_leg_id(request: bytes) -> bytes:
-    """The request id of the next entry or exit in the same passage (one car at one gate)."""
+    """The request id of the next entry or exit in the same passage."""
     if is_later_leg(request):
         return request[:-1] + bytes([(request[-1] + 1) % 256])
     return derived_id(request, "leg")[len(_LATER_LEG) + 1 :] + _LATER_LEG + b"\0"

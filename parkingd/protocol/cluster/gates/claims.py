@@ -3,7 +3,7 @@
 The greatest claim to a gate decides which node serves it (`core.lot.gates`). This module also
 tracks when that claim arrived, whether the owner's heartbeats name the gate, which greater claims
 have not arrived yet (`unseen_claims`), and which gates two nodes have served at once (`disputes`).
-`serving` acts on this view. The rules are in docs/internals/membership.md#gates.
+`ownership` acts on this view. The rules are in docs/internals/membership.md#gates.
 """
 
 from __future__ import annotations

@@ -39,7 +39,7 @@ class NamedClaim:
 
 
 class UnseenClaims:
-    """Tracks the greater claims that heartbeats and barriers have revealed."""
+    """Claims to gates that outrank the known ones, and whose events have not arrived yet."""
 
     def __init__(
         self, claim: Callable[[int], Claim | None], up: Callable[[], Iterator[Member]]

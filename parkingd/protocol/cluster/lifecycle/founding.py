@@ -26,7 +26,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level, Stop
 from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.protocol.wire.messages import Address, Hello, Sender
@@ -213,7 +213,7 @@ class Founding:
         self._write_configured(physical)
         if settings.has_cameras and not shared.is_strong:
             for key, value in CAMERA_DEFAULTS.items():
-                estimating.before_setting(shared, key, value, now)
+                estimate_start.before_setting(shared, key, value, now)
                 shared.replica.mint(Setting(key, value, None, CONFIGURED_REASON), physical)
             shared.outbox.notice(Level.INFO, "camera_defaults_set", **CAMERA_DEFAULTS)
 
@@ -248,7 +248,7 @@ class Founding:
     def may_mint(self, now: Now) -> bool:
         """Whether this node has a lot, and has either caught up with a member or found none.
 
-        `OwnId` decides whether the replica id may be used.
+        `ReplicaIdCheck` decides whether the replica id may be used.
         """
         shared = self._shared
         if not shared.has_lot:

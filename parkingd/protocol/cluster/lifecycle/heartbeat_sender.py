@@ -12,8 +12,8 @@ from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.cluster.gates.claims import Claims
-from parkingd.protocol.cluster.gates.serving import Gates
-from parkingd.protocol.cluster.lifecycle.leaving import Leaving
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import GracefulShutdown
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import Heartbeat
@@ -46,8 +46,8 @@ class HeartbeatSender:
         shared: NodeContext,
         failure_detector: FailureDetector,
         claims: Claims,
-        gates: Gates,
-        leaving: Leaving,
+        gates: GateOwnership,
+        leaving: GracefulShutdown,
         now: Now,
     ) -> None:
         self._shared = shared

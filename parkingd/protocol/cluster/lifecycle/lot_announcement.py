@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.cluster.gates.serving import Gates
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.context.node_context import NodeContext
 
@@ -11,7 +11,7 @@ from parkingd.protocol.context.node_context import NodeContext
 class LotAnnouncement:
     """Remembers what the members were last told about this node's lot."""
 
-    def __init__(self, shared: NodeContext, peering: Peering, gates: Gates) -> None:
+    def __init__(self, shared: NodeContext, peering: Peering, gates: GateOwnership) -> None:
         self._shared = shared
         self._peering = peering
         self._gates = gates

@@ -20,9 +20,9 @@ from parkingd.protocol.api.effects import (
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
+from parkingd.protocol.cluster.membership.connection_reversal import REDIAL_MS, ConnectionReversal
 from parkingd.protocol.cluster.membership.first_contact import FirstContact
 from parkingd.protocol.cluster.membership.outdated_nodes import OutdatedNodes
-from parkingd.protocol.cluster.membership.reachability import REDIAL_MS, Reachability
 from parkingd.protocol.cluster.membership.search_warnings import SearchWarnings
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE, NameConflicts
@@ -78,7 +78,7 @@ class Peering:
         self._listener = listener
         self.book = AddressBook(shared)
         self.table = Candidates(shared, self.book, self.send_hello)
-        self.reachability = Reachability(shared, self.send_hello)
+        self.connection_reversal = ConnectionReversal(shared, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
         self.outdated = OutdatedNodes(shared, self.table)
         self._shared_ids: set[ReplicaId] = set()
@@ -97,7 +97,7 @@ class Peering:
         """Send the hellos that are due."""
         self.table.send_due_hellos(now)
         self.name_conflicts.tick(now)
-        self.reachability.tick(now)
+        self.connection_reversal.tick(now)
         self.outdated.tick(now)
         self.book.tick()
         self.first_contact.tick(now)
@@ -155,7 +155,8 @@ class Peering:
             self.table.on_gossip(address, member.name, now, REDIAL_MS)
 
     def _has_heartbeats(self, member: Member, now: Now) -> bool:
-        """Whether heartbeats are arriving, by subscription or as copies: see `reachability`."""
+        """Whether heartbeats are arriving, by subscription or as copies: see
+        `connection_reversal`."""
         last_ms = max(member.beat_ms, member.alive_since_ms)
         return now.mono_ms - last_ms < self._shared.settings.suspect_after_ms + member.pause_ms
 
@@ -397,7 +398,7 @@ class Peering:
         own_seq = from_wire(hello.context).highest(member.replica)
         member.announced_seq = max(member.announced_seq, own_seq)
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
-        self.reachability.heard(member, sender.link)
+        self.connection_reversal.heard(member, sender.link)
         self.book.note(member)
         for peer in hello.peers:
             self.table.on_gossip(peer, sender.name, now)

@@ -137,7 +137,7 @@ def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
     if own is None or other is None:
         return own or other
     both = AnchorFields.of(own), AnchorFields.of(other)
-    later = max(both, key=lambda it: (it.at_ms, it.drift, it.later_drifts, it.peak_excess))
+    later = max(both, key=lambda it: (it.at_ms, it.offset, it.later_offsets, it.peak_excess))
     return later._replace(is_baseline=max(it.is_baseline for it in both)).flat()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.cli.text.render import as_table
-from parkingd.core.count.notes import TOMBSTONES_KEPT
+from parkingd.core.count.replicated_facts import TOMBSTONES_KEPT
 from parkingd.formats.documents.documents import to_document
 from tests.support.counted_lot import PLATES, UNREAD
 

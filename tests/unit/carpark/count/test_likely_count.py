@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.core.time.hybrid import HOUR
 from parkingd.protocol.api.commands import CameraView
-from parkingd.protocol.cluster.lifecycle import estimating
+from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.journal import count_change
 from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, PLATES, UNREAD, CountedLot, unlike_plates
 
@@ -275,7 +275,7 @@ def test_a_stay_is_removed_when_it_has_not_counted_for_as_long_as_the_journal_is
 def test_an_upgrade_keeps_the_count_for_a_day_and_the_stays_for_a_month(stage, monkeypatch):
     lot = CountedLot(stage)
     with monkeypatch.context() as older:
-        older.setattr(estimating, "_may_start", lambda _: False)
+        older.setattr(estimate_start, "_may_start", lambda _: False)
         lot.do("set_count", count="likely")
         lot.come(*PLATES[:5])
         lot.do("set_inside", inside=4)

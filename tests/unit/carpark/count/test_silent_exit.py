@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.silent_exits import is_silent
 from parkingd.core.time.hybrid import HOUR, from_ms
 from tests.sim.month.traffic import CAMERAS, SITES, passages
@@ -34,7 +34,7 @@ def test_staff_who_leave_unseen_are_reported_on_that_evening(lot, end):
 @pytest.mark.slow
 @pytest.mark.parametrize("site", SITES)
 def test_only_the_failed_one_of_two_exits_is_reported_and_on_the_same_day(site):
-    fails_at, history, reported = 24 * 24, History(), []
+    fails_at, history, reported = 24 * 24, VisitHistory(), []
     cars = passages(1, 60, 25, CAMERAS["usual"], site)[::-1]
     for hour in range(25 * 24):
         while cars and (time := from_ms(int(cars[-1].time * 1_000))) < hour * HOUR:

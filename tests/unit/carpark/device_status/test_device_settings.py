@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.core.lot.texts import Texts
+from parkingd.core.lot.chunked_registers import ChunkedRegisters
 from parkingd.errors import LocalError
 from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices
 from parkingd.protocol.api.device_refusals import CAMERA
@@ -44,9 +44,12 @@ def secret(box: Box, gate: int = 1) -> str:
 
 def test_concurrent_texts_never_mix_in_any_order_of_arrival() -> None:
     first, second = "a" * 250, "b" * 390
-    mine, theirs = Texts().writes("n", first, 1), Texts().writes("n", second, 2)
+    mine, theirs = (
+        ChunkedRegisters().writes("n", first, 1),
+        ChunkedRegisters().writes("n", second, 2),
+    )
     for order in permutations([*mine, *theirs]):
-        texts = Texts()
+        texts = ChunkedRegisters()
         for place, register in enumerate(order):
             if register != mine[-1] or theirs[-1] not in order[:place]:  # Their head is later.
                 texts.absorb(*register)
@@ -55,7 +58,7 @@ def test_concurrent_texts_never_mix_in_any_order_of_arrival() -> None:
 
 
 def test_a_text_stays_until_its_successor_is_whole_and_changes_add_no_registers() -> None:
-    texts, keys, before = Texts(), set(), None
+    texts, keys, before = ChunkedRegisters(), set(), None
     for letter in "abcde":
         for key, value in reversed(texts.writes("n", letter * 400, 1)):
             assert texts.whole().get("n") == before

@@ -11,7 +11,7 @@ from parkingd.protocol.api.commands import AskToEnter, ForgetMember, ReadReplica
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.api.replica_outcomes import TOMBSTONES_COUNTED_MAX, ReplicaList
-from parkingd.protocol.context.deliveries import RANGES_MAX
+from parkingd.protocol.context.delivery_paths import RANGES_MAX
 from parkingd.protocol.wire.messages import Delta, Pull, RootAnswer, Want
 from tests.support.scripted import PUB_PORT, Box, Stage
 from tests.unit.protocol.replication.joiner import import_many
@@ -234,7 +234,7 @@ def test_the_copy_of_a_publication_is_a_push() -> None:
     assert paths(b, a.track("KA1")) == ["push"]
 
 
-def test_an_import_is_one_range() -> None:
+def test_an_import_is_shown_as_one_range_of_events() -> None:
     stage, a, b, _ = trio()
     import_many(a, 3_000)
     stage.pass_ms(500)

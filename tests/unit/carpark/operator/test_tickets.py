@@ -18,7 +18,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.list_arguments import ListRow, entry_row
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
-from parkingd.protocol.replication.recovery import _listing
+from parkingd.protocol.replication.rerecording import _listing
 from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
 from tests.support.scripted import Stage
 from tests.support.tickets import PLATE, add, codes, day, groups_on, items, span

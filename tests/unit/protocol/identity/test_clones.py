@@ -26,7 +26,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.identity.handover import ITEMS_MAX
 from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
-from parkingd.protocol.replication.recovery import exits_first, record_again
+from parkingd.protocol.replication.rerecording import exits_first, record_again
 from parkingd.protocol.wire.messages import (
     REFUSED_NAME_TAKEN,
     Delta,

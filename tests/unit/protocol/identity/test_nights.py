@@ -8,7 +8,7 @@ from parkingd.protocol.api.commands import AskToEnter, Command, RecordExit, Trac
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Wait
-from parkingd.protocol.identity.own_id import DEFER_FROM_IDS, DEFER_MS
+from parkingd.protocol.identity.replica_id_check import DEFER_FROM_IDS, DEFER_MS
 from parkingd.protocol.values.limits import ORIGINS_MAX
 from tests.support.nights import commit_bytes, id_count, switch_off, switch_on
 from tests.support.scripted import Box, Stage

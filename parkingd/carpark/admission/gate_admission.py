@@ -1,0 +1,680 @@
+"""Admission (`enter`): the owner of a gate enforces anti-passback and capacity for each car.
+
+A node that receives a request for another node's gate forwards it (`forwarding`), and the owner
+screens it (`incoming_asks`). The forwarding node retries with the same id when the gate changes
+owner, after `not_owner`, and after a timeout. At the deadline the client gets `no_owner` and the id
+for its own retry. The request id is an idempotency key, so no retry can admit a car twice.
+
+A barrier may have seen a greater fencing token than any node knows, because the only disk with that
+claim was lost. The barrier then rejects the token of the response. The client retries with the
+token that the barrier has seen, and the owner claims the gate again above it, unless the node that
+made the lost claim may still be serving.
+
+Denials are not remembered: a denied request may be retried. An admission is returned once it is on
+disk. If the gate has changed owner by then, the response carries the token of the greatest known
+claim, never an older one. See docs/internals/admission.md#admission.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from parkingd.carpark.admission.forwarding import OWNER_POLL_MS, RETRY_MS, Forwarding
+from parkingd.carpark.admission.incoming_asks import LATE_MS, IncomingAsks
+from parkingd.carpark.admission.modes import AdmissionMode, ModeResult
+from parkingd.carpark.admission.passback import end_earlier_stay
+from parkingd.carpark.admission.pending import PendingEnter
+from parkingd.carpark.admission.quotas import QUOTA_DENIALS
+from parkingd.carpark.admission.repeated_enters import RepeatedEnters
+from parkingd.carpark.admission.rules import look_up, refusal_of
+from parkingd.carpark.lanes.requests import LaneRequests, Reading
+from parkingd.carpark.readings.car_events.entries import mint_entry
+from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated_reading
+from parkingd.carpark.readings.car_events.near_matches import (
+    completed_key,
+    counted_key,
+    likeness_warnings,
+    near_match_warnings,
+)
+from parkingd.carpark.readings.car_events.plate_keys import key_of, names_a_car
+from parkingd.core.cars.stays import VERB_ENTER, VERB_REREAD
+from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_BLOCKED, FLAG_MISSED_EXIT, Claim
+from parkingd.core.events.records import EFFECT_GATE, EFFECT_VERB
+from parkingd.core.lot.gates import PHASE_OWNED, FencingToken, fence_of
+from parkingd.core.plates.normalization import UNREADABLE, misread_key, partial_key, unreadable_key
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.denials import WARNING_UNKNOWN_MODE, Denial
+from parkingd.protocol.api.other_plates import near_match_in
+from parkingd.protocol.api.outcomes import CANCELLED, Decision, ErrorCode, Failure, Outcome
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_READ_AGAIN,
+)
+from parkingd.protocol.api.settings import ADMISSION_MODES
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
+from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.rounds import Consensus, drafted_entries
+from parkingd.protocol.context.late_requests import IsLate
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.context.outbox import draining, storage_failure
+from parkingd.protocol.values.limits import EPOCH_UNKNOWN_MAX, GATES_MAX
+from parkingd.protocol.values.lines import Detail
+from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk, Sender
+
+ADMITTED: Final = "admitted"
+DENIED: Final = "denied"
+NOT_OWNER: Final = "not_owner"
+FAILED: Final = "failed"
+
+READ_FROM_STATE: Final = (
+    Denial.ALREADY_INSIDE,
+    Denial.FULL,
+    Denial.GATE_CLOSED,
+    Denial.PASSAGE_ENDED,
+    Denial.PLATE_DENIED,
+    Denial.UNKNOWN_PLATE,
+    *QUOTA_DENIALS,
+)
+"""Denials that depend on the replica's state. They are returned once that state is on disk."""
+
+UNDECIDED: Final = (NOT_OWNER, ErrorCode.STORAGE_FAILED, Denial.DRAINING)
+"""The reasons in a response that mean "ask again": the responding node does not serve the gate, or
+is about to lose it."""
+
+CARS_MAX: Final = 4_096
+"""Maximum number of pending requests at one node. Further requests are refused at once."""
+
+
+class GateAdmission:
+    """Handles the `enter` requests of this node's clients, and those that other nodes forward."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        gates: GateOwnership,
+        modes: Mapping[str, AdmissionMode],
+        may_mint: Callable[[Now], bool],
+        consensus: Consensus,
+        arrivals: RepeatedEnters,
+        lanes: LaneRequests,
+    ) -> None:
+        """Begin without pending requests. ``modes`` has the supported admission modes by name."""
+        assert tuple(modes) == ADMISSION_MODES, "`status` warns of modes outside this list"
+        self._shared = shared
+        self._gates = gates
+        self._modes = modes
+        self._may_mint = may_mint
+        self._consensus = consensus
+        self._arrivals = arrivals
+        self._lanes = lanes
+        self.waiting: dict[PendingEnter, None] = {}
+        """The pending requests, in order of arrival; read only."""
+        self._forwarding = Forwarding(shared, gates, lanes.has_barrier)
+        self._incoming = IncomingAsks(shared)
+        self.should_retry = False
+        """The state has changed in a way that may decide a pending request."""
+
+    # --- requests -------------------------------------------------------------------------
+
+    def with_plate_to_judge(self, command: AskToEnter, now: Now) -> AskToEnter:
+        """Prepare a request whose plate a camera has not read for certain.
+
+        A partial reading moves to its own field. The camera's guess replaces the plate if the list
+        of known plates denies the guess. So a guess can keep a car out, but never admits one.
+        """
+        if command.view is not None and partial_key(command.plate):
+            return replace(command, plate=UNREADABLE, partial=command.plate)
+        shared, guess = self._shared, command.guess
+        if guess is None or (key := key_of(shared, guess)) is None:
+            return command
+        rights = shared.replica.state.rights_of(key, shared.clock.cluster_time_ms(now))
+        return replace(command, plate=guess) if rights.is_blocked else command
+
+    def on_request(self, handle: int, command: AskToEnter, deadline_ms: int, now: Now) -> None:
+        """Handle a client's request. The client gets exactly one response, by the deadline."""
+        assert command.request is not None, "`Delegation.watch` gives every request an id"
+        text = command.partial or command.plate
+        car = PendingEnter(text, command.gate, command.request, deadline_ms, handle)
+        car.is_partial = bool(command.partial)
+        car.seen, car.waiting_ms, car.passage = command.seen, command.asked_ms, command.passage
+        car.read_ms, car.by, car.earlier = command.read_ms, command.by, command.earlier
+        if len(self.waiting) >= CARS_MAX:
+            reason = "too many `enter` requests are pending at this node"
+            self._respond(car, Failure(ErrorCode.OVERLOADED, reason, "retry later"))
+            return
+        self._consider(car, now)
+
+    def receive_ask(self, sender: Sender, ask: EnterAsk, now: Now) -> None:
+        """Handle a request that another node has forwarded to this one as the gate's owner, or as a
+        relay to that owner."""
+        if len(self.waiting) >= CARS_MAX:
+            self._shared.counters["enter_asks_dropped"] += 1
+        elif (car := self._incoming.accept(sender, ask, now)) is not None:
+            self._consider(car, now)
+
+    def on_late(self, is_late: IsLate) -> None:
+        """Cancel the pending requests of this node's clients that are late."""
+        for car in list(self.waiting):
+            if car.handle is not None and is_late(car.handle, car.command, car.deadline_ms):
+                del self.waiting[car]
+                self._respond(car, CANCELLED)
+
+    def receive_answer(self, answer: EnterAnswer, now: Now) -> None:
+        """Handle the response to a forwarded request: a decision, a failure or `not_owner`.
+        Duplicate responses are ignored."""
+        car = self._forwarding.on_answer(answer)
+        if car is None or car not in self.waiting:
+            return
+        is_stale = answer.answer == DENIED and self._is_recorded(car)
+        if answer.reason in UNDECIDED or is_stale:
+            self._shared.counters["enter_not_owner"] += 1
+            self._forwarding.retry_soon(car, now)  # Or as soon as the state changes.
+            return
+        self._forwarding.on_decided(car.gate)
+        del self.waiting[car]
+        if answer.answer == FAILED:
+            # The owner wrote the message, so "this node" in it is not the client's node.
+            prefix = f"{answer.owner}, which serves gate {car.gate}, says: " if answer.owner else ""
+            self._respond(car, Failure(answer.reason, prefix + answer.detail, answer.hint))
+            return
+        claim = Claim(car.gate, answer.epoch, answer.owner, answer.incarnation, PHASE_OWNED, None)
+        is_admitted = answer.answer == ADMITTED
+        is_own_retry = is_admitted and car.attempts > 1
+        warnings = answer.warnings
+        car.is_repeated = WARNING_REPEATED in answer.warnings
+        if is_own_retry:  # This node retried, not the client.
+            warnings = tuple(it for it in warnings if it != WARNING_REPEATED)
+        self._respond(
+            car,
+            Decision(
+                ADMITTED if is_admitted else DENIED,
+                answer.reason,
+                answer.plate or self._key_at_owner(car, answer),
+                car.gate,
+                answer.epoch,
+                answer.owner,
+                answer.free,
+                fence_of(claim) if is_admitted else None,
+                warnings,
+                answer.hint,
+                answer.group,
+                car.request,
+            ),
+        )
+
+    def _key_at_owner(self, car: PendingEnter, answer: EnterAnswer) -> str:
+        """The key under which the gate's owner has decided. Its near match may differ from this
+        node's, because it has another version, or one of the two lacks a change."""
+        if near_match := near_match_in(answer.warnings):
+            _, listed = near_match
+            return listed
+        if misread_key(car.plate, car.key) is None:
+            return car.key
+        if car.is_partial:
+            return unreadable_key(car.request)
+        return key_of(self._shared, car.plate) or car.plate
+
+    # --- decisions ------------------------------------------------------------------------
+
+    def _consider(self, car: PendingEnter, now: Now) -> None:
+        """Respond to the request, or forward it to the node that owns its gate, and keep it
+        pending."""
+        self._shared.may_defer_id = False
+        is_ours = self._gates.served_under(car.gate) is not None
+        car.next_ms = now.mono_ms + (RETRY_MS if is_ours else OWNER_POLL_MS)
+        if self._try_respond(car, now):
+            self.waiting.pop(car, None)
+        else:
+            self.waiting[car] = None
+
+    def _try_respond(self, car: PendingEnter, now: Now) -> bool:
+        """Respond to the request if that is possible now. Returns False if it stays pending."""
+        shared = self._shared
+        if not self._resolve_plate(car):
+            return self._deny(car, Denial.INVALID_PLATE, now)
+        if car.seen is not None and car.seen.epoch > EPOCH_UNKNOWN_MAX and self._is_fenced_out(car):
+            reason = f"the epoch {car.seen.epoch} is too high for a claim above it"
+            hint = "give a fencing token from an answer of this lot"
+            self._respond(car, Failure(ErrorCode.USAGE, reason, hint))
+            return True
+        if shared.is_strong:
+            return self._propose(car, now)
+        if not shared.has_lot:
+            return self._expire(car, Denial.NOT_READY, now)
+        self._look_up(car, now)
+        if not self._is_gate(car.gate):
+            return self._deny(car, Denial.UNKNOWN_GATE, now)
+        is_served = self._is_served(car, now)
+        is_fenced_out = self._is_fenced_out(car) or self._is_fence_awaited(car, now)
+        is_left_to_owner = not is_served and (
+            is_fenced_out
+            or (car.via and shared.replica.failing)
+            or self._forwarding.is_answer_due(car, now)
+        )
+        if not is_left_to_owner and self._replay_if_repeated(car):
+            return True
+        return self._try_respond_new(car, now, is_served=is_served)
+
+    def _try_respond_new(self, car: PendingEnter, now: Now, *, is_served: bool) -> bool:
+        """Decide, refuse or forward a request whose id has had no effect yet. Returns False if it
+        stays pending."""
+        shared = self._shared
+        if now.mono_ms > car.deadline_ms + LATE_MS:
+            # The process stalled. The car may have entered at another gate since then.
+            return self._expire(car, Denial.NO_OWNER, now)
+        if self._incoming.may_be_abandoned(car, now):
+            self._send_answer(car, NOT_OWNER, NOT_OWNER)
+            return True
+        if self._gates.is_leaving and not shared.peers_in_lot():
+            return self._deny(car, Denial.DRAINING, now)
+        if is_served:
+            self._forwarding.on_decided(car.gate)
+            return self._decide(car, now)
+        if shared.replica.failing and self._gates.is_own(car.gate):
+            self._respond(car, storage_failure(recorded=False))
+            return True
+        if car.handle is None:
+            self._pass_on(car, now)
+            return True
+        return self._await_owner(car, now)
+
+    def _await_owner(self, car: PendingEnter, now: Now) -> bool:
+        """Forward a client's request for a gate that is not served here, and take the gate over if
+        its owner does not respond. Returns False if the request stays pending."""
+        shared = self._shared
+        is_due = now.mono_ms >= car.deadline_ms
+        if not is_due:
+            self._forwarding.send(car, now)
+        if self._forwarding.await_owner(car, now):
+            self._forwarding.cancel(car)
+            return self._replay_if_repeated(car) or self._decide(car, now)
+        if self._mode is None and not car.attempts and (is_due or not shared.peers_in_lot()):
+            return self._deny_in_unknown_mode(car, now)
+        return self._expire(car, Denial.NO_OWNER, now)
+
+    def _resolve_plate(self, car: PendingEnter) -> bool:
+        """Set ``car.key`` from the given text. Returns whether the text is a valid plate."""
+        key = key_of(self._shared, car.plate)
+        stays = self._shared.replica.state.stays
+        if key is None:
+            key = completed_key(self._shared, car.plate, car.request, is_entry=True)
+            if key is None and car.is_partial:
+                key = unreadable_key(car.request)
+        elif names_a_car(stays, key, car.request, is_entry=True):
+            key = counted_key(self._shared, key, car.request, is_entry=True)
+        else:
+            key = unreadable_key(car.request)
+        car.key = key if key is not None else car.plate
+        return key is not None
+
+    def _look_up(self, car: PendingEnter, now: Now) -> None:
+        """Look the car up in the list of known plates."""
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        car.listed, car.lapse = look_up(self._shared.replica.state, car.key, now_ms)
+
+    def _is_gate(self, gate: int) -> bool:
+        return 1 <= gate <= min(self._shared.replica.state.metadata.gates, GATES_MAX)
+
+    def _is_served(self, car: PendingEnter, now: Now) -> bool:
+        """Whether this node may decide, under a fencing token that the barrier will accept."""
+        fence = self._gates.served_under(car.gate)
+        if fence is None or self._gates.is_leaving or self._is_stale(car, fence):
+            return False
+        return car.seen is None or self._gates.claim_above(car.gate, car.seen, now)
+
+    def _is_fenced_out(self, car: PendingEnter) -> bool:
+        """Whether the barrier would reject the greatest fencing token that this node knows."""
+        claim = self._shared.replica.state.metadata.claim(car.gate)
+        return car.seen is not None and (claim is None or fence_of(claim) < car.seen)
+
+    def _is_fence_awaited(self, car: PendingEnter, now: Now) -> bool:
+        """Whether a greater claim to the gate exists but has not arrived here. The barrier may
+        reject an older token, so the node waits for that claim or for the owner's response. At the
+        deadline it uses the greatest claim that it knows."""
+        return self._gates.is_claim_awaited(car.gate) and now.mono_ms < car.deadline_ms
+
+    def _is_stale(self, car: PendingEnter, fence: FencingToken) -> bool:
+        """Whether the forwarding node knows a later claim by another owner. This node may then have
+        lost the gate, and must not decide."""
+        epoch, owner = car.known_claim
+        is_other = owner not in ("", self._shared.settings.name)
+        return epoch > fence.epoch and is_other
+
+    def _is_recorded(self, car: PendingEnter) -> bool:
+        """Whether the local replica shows that this request has already admitted the car. A denial
+        then only means that the gate's owner lacks that event, so the request is retried."""
+        stays = self._shared.replica.state.stays
+        return car.passage is None and stays.request_effect(car.request) is not None
+
+    def _replay_if_repeated(self, car: PendingEnter) -> bool:
+        """Idempotency: if the request id has already had an effect, send the same response again,
+        with the greatest fencing token now known. Returns whether a response was sent.
+
+        A request with a passage id (one car at one gate) is decided again instead, because a later
+        message of that passage may have corrected it.
+        """
+        state = self._shared.replica.state
+        effect = repeated_reading(state, car.request, VERB_ENTER, car.key, car.earlier.key)
+        if effect is None or car.passage is not None:
+            return False
+        if isinstance(effect, Failure):
+            self._respond(car, effect)
+            return True
+        if car.handle is not None:  # The claim in an `EnterAnswer` is to the gate of its question.
+            car.gate = effect[EFFECT_GATE] or car.gate  # A second reading has no gate on record.
+        claim = state.metadata.claim(car.gate)
+        car.is_repeated = True
+        own = (WARNING_READ_AGAIN,) if effect[EFFECT_VERB] == VERB_REREAD else ()
+        warnings = own if car.attempts else (WARNING_REPEATED,)
+        counted = near_match_warnings(state, car.plate, car.key, car.request)
+        self._admit(car, claim, warnings + counted)
+        return True
+
+    def _decide(self, car: PendingEnter, now: Now) -> bool:
+        """Decide the request: apply the rules common to all modes, then the lot's mode."""
+        if not self._shared.is_strong and not self._may_mint(now):
+            # The state cannot be read either: a snapshot may be half joined.
+            return self._expire(car, Denial.NOT_READY, now)
+        mode = self._mode
+        if mode is None:  # In the mode `strong`, a node also decides for the gates of others.
+            return self._deny_in_unknown_mode(car, now)
+        identified = self._arrivals.identify(car, now)
+        if isinstance(identified, Failure):
+            self._respond(car, identified)
+        elif not identified:
+            self._shared.replies.when_decided(partial(self._consider, car, now))
+        else:
+            return self._judge(car, mode, now)
+        return True
+
+    def _judge(self, car: PendingEnter, mode: AdmissionMode, now: Now) -> bool:
+        """Admit or deny a car, once it is known whether it is new or the one that waits. Returns
+        False if the request stays pending."""
+        state, arrivals = self._shared.replica.state, self._arrivals
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        time = self._shared.site_time(now)
+        refusal = arrivals.refusal(car, now) or refusal_of(state, car, now_ms, time)
+        warnings: tuple[str, ...] = ()
+        if car.waiting is not None:
+            warnings = arrivals.record_again(car, now, is_denied=refusal is not None)
+        if refusal is not None:
+            return self._deny(car, refusal.reason, now, refusal.hint, warnings, refusal.detail)
+        if car.waiting is not None:
+            warnings += self._list_warnings(car, now, is_new=WARNING_CORRECTED in warnings)
+            self._admit(car, state.metadata.claim(car.gate), warnings)
+            return True
+        verdict = mode.decide(car, now)
+        if isinstance(verdict, Denial):
+            return self._deny_space(car, verdict, mode.hint(verdict), now)
+        if verdict is ModeResult.WAIT:
+            return self._expire(car, Denial.NOT_READY, now)
+        earlier = end_earlier_stay(self._shared, car, now)
+        flags = FLAG_ADMITTED | (FLAG_MISSED_EXIT if WARNING_MISSED_EXIT in earlier else 0)
+        flags |= FLAG_BLOCKED if car.is_blocked else 0
+        mode.admitted(self._record(car, flags, now))
+        warnings = self._list_warnings(car, now, is_new=True) + arrivals.admitted(car, now)
+        warnings += earlier
+        self._admit(car, state.metadata.claim(car.gate), warnings)
+        return True
+
+    def _list_warnings(self, car: PendingEnter, now: Now, *, is_new: bool) -> tuple[str, ...]:
+        """The warnings that the list of known plates gives for an admitted car."""
+        shared = self._shared
+        gate = car.gate if is_new else None
+        warnings = near_match_warnings(shared.replica.state, car.plate, car.key, car.request)
+        warnings += likeness_warnings(shared, car.plate, car.key, gate, now)
+        if car.lapse:
+            warnings += (f"{car.lapse.hint}; admitted as a visitor",)
+        return warnings
+
+    def _propose(self, car: PendingEnter, now: Now) -> bool:
+        """Submit the request to a consensus round, in the mode `strong`.
+
+        In that mode every node decides for every gate, because the etcd quorum orders the
+        decisions. The owner of the gate only supplies a fencing token that the barrier accepts.
+        Returns False while the request waits for such a token.
+        """
+        failure = self._consensus.refusal() or self._refusal()
+        if failure is not None:
+            self._respond(car, failure)
+        elif car.handle is None:
+            self._raise_fence(car, now)
+            self._pass_on(car, now)  # The node that has the client decides.
+        elif self._shared.has_lot and self._is_gate(car.gate) and not self._raise_fence(car, now):
+            self._forwarding.send(car, now)
+            return self._expire(car, Denial.NO_OWNER, now)
+        else:
+            decide, refuse = partial(self._decide_agreed, car), partial(self._respond, car)
+            client = (car.handle, car.command)
+            self._consensus.submit(Request(decide, refuse, car.deadline_ms, client), now)
+        return True
+
+    def _refusal(self) -> Failure | None:
+        if self._gates.is_leaving:
+            return draining()
+        return storage_failure(recorded=False) if self._shared.replica.failing else None
+
+    def _raise_fence(self, car: PendingEnter, now: Now) -> bool:
+        """Whether the barrier will accept the greatest fencing token known here. If this node owns
+        the gate, it first claims the gate again above the barrier's token where necessary."""
+        gate = car.gate
+        if not self._shared.has_lot or self._shared.replica.state.metadata.claim(gate) is None:
+            return False
+        if car.seen is not None and self._gates.served_under(gate) is not None:
+            self._gates.claim_above(gate, car.seen, now)
+        return not self._is_fenced_out(car)
+
+    def _decide_agreed(self, car: PendingEnter, now: Now) -> None:
+        """Decide within a consensus round. The decision holds only if the quorum confirms it."""
+        if not self._resolve_plate(car):  # A partial reading has lost its match meanwhile.
+            self._deny(car, Denial.INVALID_PLATE, now)
+            return
+        self._look_up(car, now)
+        if not self._is_gate(car.gate):
+            self._deny(car, Denial.UNKNOWN_GATE, now)
+        elif not self._replay_if_repeated(car):
+            self._decide(car, now)
+
+    @property
+    def _mode(self) -> AdmissionMode | None:
+        """The admission mode of the lot; None if this version does not know it."""
+        return self._modes.get(self._shared.replica.state.metadata.admission)
+
+    def _record(self, car: PendingEnter, flags: int, now: Now) -> int:
+        """Record that the car is inside; returns the seq of the event."""
+        shared = self._shared
+        has_text = car.placed is None or car.placed.message.plate or car.is_partial
+        with shared.attributed_to(car.by):
+            event = mint_entry(
+                shared.replica,
+                car.key,
+                car.plate if has_text else car.key,
+                car.gate,
+                car.entry_id,
+                physical_ms=shared.event_time_ms(now),
+                flags=flags,
+            )
+        return event.seq
+
+    def _admit(self, car: PendingEnter, claim: Claim | None, warnings: tuple[str, ...]) -> None:
+        """Respond once the admission is on disk, with the greatest fencing token known by then."""
+        decision = Decision(
+            ADMITTED,
+            "ok",
+            car.key,
+            car.gate,
+            None if claim is None else claim.epoch,
+            None if claim is None else claim.owner,
+            self._shared.replica.state.free - drafted_entries(self._shared.replica.drafts),
+            None if claim is None else fence_of(claim),
+            warnings,
+            group=car.group,
+            request=car.request,
+        )
+        self._shared.replies.when_durable(decision, partial(self._respond, car))
+
+    def _deny_space(self, car: PendingEnter, reason: Denial, hint: str, now: Now) -> bool:
+        """Deny a car for which no space is free. If a quota has made it a visitor, the denial says
+        so, because its ticket might have given it a reserved space."""
+        if car.lapse is None or car.lapse.reason not in QUOTA_DENIALS:
+            return self._deny(car, reason, now, hint)
+        return self._deny(car, reason, now, hint, (car.lapse.hint,), car.lapse.detail)
+
+    def _deny_in_unknown_mode(self, car: PendingEnter, now: Now) -> bool:
+        """Deny a car because this version does not know the lot's admission mode, and no other node
+        serves the gate: see `NodeContext.knows_admission`."""
+        hint = (
+            f"{self._shared.settings.name} does not know the admission mode"
+            f" '{self._shared.replica.state.metadata.admission}' of this lot,"
+            " and no other node serves"
+            f" gate {car.gate}: upgrade parkingd there"
+        )
+        return self._deny(car, Denial.NOT_READY, now, hint, (WARNING_UNKNOWN_MODE,))
+
+    def _deny(
+        self,
+        car: PendingEnter,
+        reason: Denial,
+        now: Now,
+        hint: str = "",
+        warnings: tuple[str, ...] = (),
+        detail: Detail = (),
+    ) -> bool:
+        shared = self._shared
+        plate = None if reason is Denial.INVALID_PLATE else car.key
+        note = partial(
+            shared.journal.note_denied, plate, car.plate, car.gate, reason, detail, car.request, now
+        )
+        is_judged = reason in READ_FROM_STATE
+        is_new = not is_judged or self._arrivals.is_new_denial(car, reason, now)
+        if is_new:
+            shared.replies.when_decided(note)
+        warnings += near_match_warnings(shared.replica.state, car.plate, car.key, car.request)
+        if is_judged:
+            gate = car.gate if is_new else None
+            warnings += likeness_warnings(shared, car.plate, car.key, gate, now, is_denied=True)
+        is_served = shared.is_strong or self._gates.served_under(car.gate) is not None
+        claim = shared.replica.state.metadata.claim(car.gate) if is_served else None
+        decision = Decision(
+            DENIED,
+            reason,
+            car.key,
+            car.gate,
+            None if claim is None else claim.epoch,
+            None if claim is None else claim.owner,
+            shared.replica.state.free if shared.has_lot else None,
+            None,
+            warnings,
+            hint,
+            car.group,
+            car.request,
+        )
+        if reason in READ_FROM_STATE:
+            shared.replies.when_durable(decision, partial(self._respond, car), is_read=True)
+        else:
+            self._respond(car, decision)
+        return True
+
+    def _pass_on(self, car: PendingEnter, now: Now) -> None:
+        """Relay another node's request that this node may not decide, or respond `not_owner`."""
+        if not self._forwarding.relay(car, now):
+            self._send_answer(car, NOT_OWNER, NOT_OWNER)
+
+    def _expire(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
+        """Deny the request if its deadline has passed. Returns False if it stays pending."""
+        if now.mono_ms < car.deadline_ms:
+            return False
+        hint = "repeat it with the same request id: it may have been admitted"
+        return self._deny(car, reason, now, hint)
+
+    # --- responses ------------------------------------------------------------------------
+
+    def _respond(self, car: PendingEnter, outcome: Outcome) -> None:
+        assert isinstance(outcome, Decision | Failure), outcome
+        self._forwarding.cancel(car)
+        if isinstance(outcome, Decision) and outcome.decision == ADMITTED:
+            outcome = self._with_latest_fence(car, outcome)
+            self._open_barrier(car, outcome)
+        is_inside = isinstance(outcome, Decision) and outcome.reason == Denial.ALREADY_INSIDE
+        if is_inside and self._replay_if_repeated(car):
+            return  # Another attempt of this request was admitted while the disk was busy.
+        if car.handle is not None:
+            self._shared.outbox.reply(car.handle, outcome)
+        elif isinstance(outcome, Failure):
+            self._send_answer(car, FAILED, outcome.code, outcome)
+        else:
+            self._send_answer(car, outcome.decision, outcome.reason, outcome)
+
+    def _open_barrier(self, car: PendingEnter, decision: Decision) -> None:
+        """Start to open the barrier for this admitted car. For a forwarded request, the gate's
+        owner does this at once, without waiting for the node that has the client."""
+        if car.handle is not None:
+            self._lanes.on_outcome(car.handle, decision, is_repeated=car.is_repeated)
+            return
+        read_ms = car.sent_ms if car.read_ms is None else car.read_ms
+        if read_ms is not None:
+            reading = Reading(car.gate, car.request, read_ms, car.passage)
+            self._lanes.on_granted(reading, decision.warnings)
+
+    def _with_latest_fence(self, car: PendingEnter, decision: Decision) -> Decision:
+        """Give the decision the greatest fencing token. The gate may have changed owner while the
+        disk was busy, or the owner may have responded under a claim that has not arrived here."""
+        claim = self._shared.replica.state.metadata.claim(car.gate)
+        if claim is None or (decision.fence is not None and decision.fence >= fence_of(claim)):
+            return decision
+        return replace(decision, epoch=claim.epoch, owner=claim.owner, fence=fence_of(claim))
+
+    def _send_answer(
+        self, car: PendingEnter, answer: str, reason: str, outcome: Decision | Failure | None = None
+    ) -> None:
+        assert car.route is not None
+        shared = self._shared
+        claim = shared.replica.state.metadata.claim(car.gate) if shared.has_lot else None
+        failure = outcome if isinstance(outcome, Failure) else None
+        warnings = outcome.warnings if isinstance(outcome, Decision) else ()
+        shared.outbox.send(
+            car.route,
+            EnterAnswer(
+                car.nonce,
+                answer,
+                reason,
+                0 if claim is None else claim.epoch,
+                "" if claim is None else claim.owner,
+                0 if claim is None else claim.incarnation,
+                self._shared.replica.state.free if shared.has_lot else 0,
+                "" if failure is None else failure.reason,
+                "" if outcome is None else outcome.hint,
+                warnings,
+                outcome.group if isinstance(outcome, Decision) else "",
+                car.key if car.placed is not None or near_match_in(warnings) else "",
+            ),
+        )
+
+    # --- time ----------------------------------------------------------------------------
+
+    def retry_pending(self, now: Now) -> None:
+        """Retry the pending requests: all after a state change, otherwise those that are due."""
+        if not self.waiting:
+            return
+        is_changed, self.should_retry = self.should_retry, False
+        for car in list(self.waiting):
+            if is_changed or now.mono_ms >= min(car.next_ms, car.deadline_ms):
+                self._consider(car, now)
+        if not self.waiting and self._mode is not None:
+            self._mode.on_idle()
+
+    def query_owners(self, now: Now) -> None:
+        """Let the admission mode query the other gate owners on behalf of the pending requests."""
+        if self._mode is not None:
+            self._mode.tick(now)
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """The time of the next tick, in monotonic milliseconds."""
+        if not self.waiting:
+            return None
+        return min(min(car.next_ms, car.deadline_ms) for car in self.waiting)

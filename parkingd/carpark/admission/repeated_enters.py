@@ -1,0 +1,210 @@
+"""Decides whether an `enter` is about a new car, or about the car that already waits at the
+barrier.
+
+The waiting car takes no second space, but the admission rules are applied to each of its readings.
+If a later message about the same car corrects the plate to a denied one, the car's stay takes the
+new plate, because the barrier has already opened. The response is then the denial, with the warning
+`corrected`.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import NamedTuple
+
+from parkingd.carpark.admission.pending import PendingEnter, Refusal
+from parkingd.carpark.admission.rules import look_up
+from parkingd.carpark.readings.car_events import passages
+from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
+from parkingd.carpark.readings.rereads import Rereads
+from parkingd.carpark.readings.waiting_cars import (
+    UNREADABLE_MS,
+    WaitingCars,
+    may_be_one_car,
+)
+from parkingd.core.events.records import GROUP, PLATE
+from parkingd.core.lot.registers import OPEN
+from parkingd.core.plates.normalization import NO_READING, is_unreadable, unreadable_key
+from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.denials import Denial
+from parkingd.protocol.api.other_plates import just_read
+from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_PASSAGE_ENDED,
+    WARNING_READ_AGAIN,
+)
+from parkingd.protocol.context.node_context import NodeContext
+
+
+class _Denied(NamedTuple):
+    plate: str
+    reason: Denial
+    passage: bytes
+    mono_ms: int
+    shown: str | None
+    """The plate in the journal line of this denial, which may be that of an earlier reading."""
+
+
+class RepeatedEnters:
+    """The cars at the barriers for which this node decides."""
+
+    def __init__(self, shared: NodeContext, rereads: Rereads, waiting_cars: WaitingCars) -> None:
+        self._shared = shared
+        self._rereads = rereads
+        self._waiting_cars = waiting_cars
+        self._denied: dict[int, _Denied] = {}
+        """Gate -> its last car, if a rule has denied it."""
+
+    def identify(self, car: PendingEnter, now: Now) -> Failure | bool:
+        """Find out whether this car is new, or the one that waits at the barrier.
+
+        Sets ``car.placed``, ``car.waiting``, and the entry in the list of known plates that applies
+        to the car. Returns:
+
+        - True if the car can be admitted or denied now;
+        - False if the message withdraws an earlier entry or exit, and the etcd quorum must confirm
+          that first;
+        - a failure if the message is invalid.
+        """
+        shared = self._shared
+        car.waiting = None
+        if car.passage is not None:
+            plate = None if is_unreadable(car.key) else car.key
+            now_ms = shared.event_time_ms(now)
+            placed = passages.place(
+                shared, Message(car.passage, car.request, plate, car.gate, True, now_ms)
+            )
+            if isinstance(placed, Failure):
+                return placed
+            if placed.step is Step.WITHDRAW:
+                self._waiting_cars.withdraw_leg(placed, now)
+                return shared.replica.drafts is None and self.identify(car, now)
+            self._follow(car, placed, now_ms)
+        judged = car.key
+        if car.placed is None or car.placed.step is Step.RECORD:
+            is_reading = car.plate != NO_READING
+            if (denied := self._just_denied(car, now)) is not None:
+                judged = denied
+            else:
+                stay = self._waiting_cars.entry(
+                    car.key, car.gate, now, car.earlier, waits=is_reading
+                )
+                if stay is not None:
+                    car.waiting = stay
+                    if not self._waiting_cars.is_better(car.key, stay, now):
+                        judged = stay[PLATE]
+        if judged != car.key or car.placed is not None or car.waiting is not None:
+            now_ms = shared.clock.cluster_time_ms(now)
+            car.listed, car.lapse = look_up(shared.replica.state, judged, now_ms, car.waiting)
+        return True
+
+    def _follow(self, car: PendingEnter, placed: Placed, now_ms: int) -> None:
+        leg = placed.leg
+        is_old = leg is not None and now_ms - physical_ms(leg.time) >= PASSAGE_MS
+        if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
+            placed = Placed(placed.message, Step.RECORD, placed.next_id)
+            leg = None
+        car.placed = placed
+        car.waiting = None if leg is None else leg.stay
+        if leg is not None and (placed.step is Step.KEEP or is_unreadable(car.key)):
+            car.key = leg.plate
+        elif is_unreadable(car.key):
+            car.key = unreadable_key(placed.next_id)
+
+    def _just_denied(self, car: PendingEnter, now: Now) -> str | None:
+        """The blocked plate that was just denied at this gate, if this request is probably a worse
+        reading of the same car; otherwise None."""
+        denied = self._denied.get(car.gate)
+        if denied is None or denied.reason is not Denial.PLATE_DENIED:
+            return None
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        if not self._shared.replica.state.rights_of(denied.plate, now_ms).is_blocked:
+            return None  # Its entry has changed, and must not admit another plate.
+        is_same_passage = car.passage is not None and car.passage.id == denied.passage
+        if is_same_passage and not is_unreadable(car.key):
+            return None  # The camera corrects itself.
+        reread_ms = self._shared.replica.state.metadata.reread_ms
+        within_ms = PASSAGE_MS if is_same_passage else min(reread_ms, UNREADABLE_MS)
+        is_same = now.mono_ms - denied.mono_ms < within_ms and may_be_one_car(car.key, denied.plate)
+        return denied.plate if is_same and car.listed is None else None
+
+    def refusal(self, car: PendingEnter, now: Now) -> Refusal | None:
+        """Why a car that is not new is denied, apart from the rules for its plate."""
+        state, stay = self._shared.replica.state, car.waiting
+        if stay is None:
+            hint = "this car has since backed out or left; a new arrival needs a new passage id"
+            is_ended = car.placed is not None and car.placed.step is Step.KEEP
+            return Refusal(Denial.PASSAGE_ENDED, hint) if is_ended else None
+        now_ms = self._shared.clock.cluster_time_ms(now)
+        before, _ = look_up(state, stay[PLATE], now_ms)
+        if before is None or before[GROUP] in ("", car.group):
+            return None
+        is_full = state.group_spaces(now_ms).room(car.group) <= 0
+        if is_full and self._shared.gate_mode(car.gate, now) != OPEN:
+            return Refusal(Denial.FULL, "the first reading was admitted to a reserved space")
+        return None
+
+    def record_again(self, car: PendingEnter, now: Now, *, is_denied: bool) -> tuple[str, ...]:
+        """Record a further reading of the waiting car. Returns the warnings."""
+        stay, placed = car.waiting, car.placed
+        assert stay is not None
+        if placed is None or placed.step is Step.RECORD:
+            if is_denied:
+                return ()
+            _, warnings = self._waiting_cars.read_again(stay, car.key, car.plate, car.entry_id, now)
+        elif placed.step is Step.CORRECT:
+            warnings = (WARNING_READ_AGAIN, WARNING_CORRECTED)
+            if self._shared.replica.state.stays.visible(car.key):
+                warnings += (WARNING_MISSED_EXIT,)
+            self._waiting_cars.correct(stay, car.key, car.plate, now)
+        else:
+            warnings = (placed.warning,)
+        if not is_unreadable(car.key) and warnings[0] == WARNING_READ_AGAIN:
+            self._note(car.key if WARNING_CORRECTED in warnings else stay[PLATE], car.gate, now)
+        if placed is not None:
+            passages.note_message(self._shared, placed, now)
+        return warnings
+
+    def admitted(self, car: PendingEnter, now: Now) -> tuple[str, ...]:
+        """Note a new car. Returns the warnings about similar plates."""
+        rereads = self._rereads
+        is_final = self._shared.replies.acts is None
+        similar_plates: tuple[str, ...] = ()
+        if not (is_final and rereads.note_if_distinct(car.key, car.gate, now)):
+            similar_plates = rereads.recent_similar_plates(car.key, car.gate, now)
+            self._note(car.key, car.gate, now)
+        self._denied.pop(car.gate, None)
+        if car.placed is not None:
+            passages.note_message(self._shared, car.placed, now)
+        return tuple(map(just_read, similar_plates))
+
+    def _note(self, plate: str, gate: int, now: Now) -> None:
+        note = partial(self._rereads.note, plate, gate, now.mono_ms, came=True)
+        self._shared.replies.when_decided(note)
+
+    def is_new_denial(self, car: PendingEnter, reason: Denial, now: Now) -> bool:
+        """Remember a denial that follows from the state of the lot. Returns whether it needs a
+        journal line: it does not if the gate still shows the same denial for this car."""
+        if reason is Denial.PASSAGE_ENDED:
+            return False
+        passage = car.request if car.passage is None else car.passage.id
+        shared = self._shared
+        before = self._denied.get(car.gate)
+        last = shared.journal.gate_cars().last(car.gate, shared.clock.cluster_time_ms(now))
+        if before and last and (last.reason, last.plate) != (before.reason, before.shown):
+            before = None  # Another car has come since.
+        is_repeated = reason == car.earlier.denial
+        if not is_repeated and before is not None and before.reason is reason:
+            reread_ms = shared.replica.state.metadata.reread_ms
+            is_reread = before.plate == car.key and now.mono_ms - before.mono_ms < reread_ms
+            is_repeated = is_reread or before.passage == passage
+        if self._just_denied(car, now) in (None, car.key):
+            shown = last.plate if last and is_repeated else car.key
+            denied = _Denied(car.key, reason, passage, now.mono_ms, shown)
+            shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
+            if car.waiting is None:
+                self._waiting_cars.note_car(car.key, car.gate, now)
+        return not is_repeated

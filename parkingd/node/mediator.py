@@ -1,0 +1,230 @@
+"""The mediator between the parts of a node: each method handles a notification from one part by
+calling the other parts.
+
+`Mediator` implements the listener protocols of peering, replication and snapshots. Those modules
+document when each notification is sent.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.events.kinds import (
+    FLAG_ADMITTED,
+    Claim,
+    Correction,
+    Enter,
+    Removal,
+    Setting,
+)
+from parkingd.core.time.causal import CausalContext
+from parkingd.core.time.ids import Now
+from parkingd.node.parts import Parts
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.cluster.membership.peering import PeeringListener
+from parkingd.protocol.context.node_context import from_wire
+from parkingd.protocol.members import ALIVE, DEAD, Member, MemberState
+from parkingd.protocol.replication.replication import ReplicationListener
+from parkingd.protocol.replication.snapshots import SnapshotListener
+from parkingd.protocol.wire.messages import Hello, Sender, Shares
+from parkingd.protocol.wire.plain_entries import Events, PlainEntries
+
+
+class Mediator(PeeringListener, ReplicationListener, SnapshotListener):
+    """Passes the news of one part of a node to the parts above it."""
+
+    def __init__(self, parts: Parts) -> None:
+        self._parts = parts
+        self._behind_of: str | None = None
+        """The member whose log is trimmed beyond our position. It is asked for a snapshot."""
+
+    # --- members -------------------------------------------------------------------------
+
+    def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
+        """See `PeeringListener`."""
+        theirs = from_wire(hello.context)
+        self._parts.id_check.on_context(sender.name, theirs, hello.last_announced)
+        if hello.answer or hello.dials_out_only:  # Such a node gets no hello to reply to.
+            if self._parts.shared.may_defer_id:
+                self._parts.gates.check_soon()
+            self._parts.id_check.on_admitted(sender.name, theirs, is_id_shared=hello.is_id_shared)
+        if not self._parts.shared.is_strong:
+            self._parts.lot_merge.on_hello(sender, hello, now)
+        self._parts.access.confirmation.on_hello(sender, hello, now)
+        self._parts.founding.on_hello(sender, hello, now)
+
+    def on_member_admitted(self, member: Member, before: Member | None, now: Now) -> None:
+        """See `PeeringListener`."""
+        self._parts.failure_detector.admitted(member, before, now)
+        if before is not None:
+            self._parts.device_exchange.on_new_process(member, before)
+
+    def on_member_joined(self, member: Member, now: Now) -> None:
+        """See `PeeringListener`."""
+        parts = self._parts
+        parts.failure_detector.check_soon()
+        lot = parts.shared.lot
+        if lot is None:
+            return
+        if member.lot is None:
+            if member.state is ALIVE:  # Otherwise it gets a hello when it is alive again.
+                parts.peering.send_hello(member.address, now)  # The member may join our lot now.
+        elif member.lot == lot:
+            parts.replication.pull_soon(member)
+
+    def awaits_reply(self, name: str) -> bool:
+        """See `PeeringListener`."""
+        return self._parts.id_check.awaits(name)
+
+    def on_own_id_refused(self, reason: str) -> None:
+        """See `PeeringListener`."""
+        self._parts.id_check.give_up(reason)
+
+    def on_state_changed(self, member: Member, before: MemberState, now: Now) -> None:
+        """The failure detector has changed this member's state from ``before``."""
+        parts = self._parts
+        shared = parts.shared
+        parts.gates.on_view_changed(now)
+        parts.peering.table.check_soon()
+        self._journal_state(member, now)
+        shared.outbox.notice(
+            Level.WARNING if member.state is DEAD else Level.INFO,
+            f"member_{member.state.value}",
+            member=member.name,
+        )
+        if member.state is ALIVE:
+            parts.peering.send_hello(member.address, now)
+            if member.lot == shared.lot:
+                parts.replication.pull_soon(member)
+        else:
+            # Only some nodes may have this member's last events, so pull from two peers.
+            peers = shared.peers_in_lot()
+            for peer in shared.rng.sample(peers, min(2, len(peers))):
+                parts.replication.pull_soon(peer)
+
+    def _journal_state(self, member: Member, now: Now) -> None:
+        reason = None
+        if member.state is not ALIVE:
+            reason = "silent" if member.refused_ms is None else "refused"
+        self._parts.shared.journal.note_member(f"member_{member.state.value}", member, now, reason)
+
+    # --- replication ---------------------------------------------------------------------
+
+    def on_context(self, member: str, theirs: CausalContext) -> None:
+        """See `ReplicationListener`."""
+        self._parts.id_check.on_context(member, theirs)
+
+    def on_events_applied(self, events: Events, now: Now) -> None:
+        """See `ReplicationListener`."""
+        parts = self._parts
+        repeats = parts.shared.journal.events((events,), now)
+        parts.journal_sync.repeats.store(events, repeats, now)
+        has_just_read = parts.rereads.has_just_read(now)
+        has_setting = False
+        parts.rereads.last_cars.note_remote(events, now)
+        parts.disputed_passages.on_events(events)
+        if isinstance(events, PlainEntries) and not has_just_read:
+            return
+        removed: str | None = None
+        for event in events:
+            body = event.body
+            parts.disputed_rereads.on_event(event)
+            if isinstance(body, Enter):
+                if body.plate == removed and body.flags & FLAG_ADMITTED:
+                    parts.fair_shares.on_readmission()
+                if has_just_read:
+                    parts.rereads.on_entered(event, now)
+            elif isinstance(body, Removal):
+                parts.disputed_passages.on_event(body)
+            elif isinstance(body, Correction):
+                parts.disputed_passages.on_event(body)
+                parts.shared.clock_offsets.note_inherited((event.origin, event.seq), body.covers)
+            elif isinstance(body, Claim):
+                parts.failure_detector.on_claim(body.owner, body.incarnation)
+                parts.gates.on_claim(body)
+                parts.gate_admission.should_retry = True
+            elif isinstance(body, Setting):
+                parts.lot_merge.on_setting(event, now)
+                has_setting = True
+            removed = body.plate if isinstance(body, Removal) and body.covers else None
+        if has_setting:
+            parts.lot_merge.reconcile(now)
+
+    def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
+        """See `ReplicationListener`."""
+        parts = self._parts
+        replica = parts.shared.replica
+        is_first = parts.replication.full_exchanges == 1
+        if not replica.is_join_known and theirs.contains(replica.id, 1):
+            replica.is_join_known = is_first = True
+        if is_first or parts.gates.is_stopped or parts.gates.is_leaving:
+            parts.gates.check_soon()
+        parts.lot_merge.reconcile(now)
+
+    def shares_for(self, member: str) -> Shares | None:
+        """See `ReplicationListener`."""
+        return self._parts.fair_shares.report_for(member)
+
+    def on_shares(self, member: str, shares: Shares | None, *, is_synced: bool) -> None:
+        """See `ReplicationListener`."""
+        self._parts.fair_shares.on_report(member, shares, is_synced=is_synced)
+
+    def on_log_too_short(self, member: Member, now: Now) -> None:
+        """See `ReplicationListener`."""
+        self._behind_of = member.name
+        self.ask_for_snapshot(now)
+
+    def on_checksums_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
+        """See `ReplicationListener`."""
+        if are_equal:
+            self._parts.divergence.on_equal(member, now)
+        else:
+            self._parts.divergence.on_different(member, now)
+
+    # --- the own replica id --------------------------------------------------------------
+
+    def on_replica_renewed(self, now: Now) -> None:
+        """Announce this node's new replica id to the live members, which know only the old one."""
+        parts = self._parts
+        if parts.id_check.has_deferred:  # A car may be waiting.
+            parts.gates.check_soon()
+        parts.replication.replica_renewed()
+        parts.local_admission.replica_renewed()
+        parts.device_exchange.replica_renewed(now)
+        for member in parts.shared.members.alive():
+            parts.peering.send_hello(member.address, now)
+
+    # --- snapshots -----------------------------------------------------------------------
+
+    def ask_for_snapshot(self, now: Now) -> None:
+        """Request a snapshot from the member whose log was too short, if it is alive."""
+        if self._behind_of is not None:
+            member = self._parts.shared.members.get(self._behind_of)
+            if member is not None and member.state is ALIVE:
+                self._parts.snapshots.request(member, now)
+
+    def on_join_paused(self, is_paused: bool) -> None:
+        """See `SnapshotListener`."""
+        self._parts.replication.is_paused = is_paused
+
+    def on_snapshot_ended(self, member: Member | None, now: Now) -> None:
+        """See `SnapshotListener`."""
+        parts = self._parts
+        parts.damage_repair.on_snapshot_ended(member)
+        parts.founding.on_snapshot_ended()
+        behind_of, self._behind_of = self._behind_of, None
+        if member is None:
+            # Without a snapshot gates may have no owner, so pull soon to request another.
+            again = parts.shared.members.get(behind_of) if behind_of is not None else None
+            if again is not None and again.state is ALIVE:
+                parts.replication.pull_soon(again, parts.snapshots.retry_ms)
+        else:
+            parts.shared.journal.joined(member, now)
+            parts.journal_sync.pull.on_lines_missed(now)
+            parts.snapshots.recover(now)
+            parts.divergence.on_snapshot_joined(now)
+            parts.claims.on_snapshot_joined()
+            parts.gates.check_soon()
+            parts.disputed_rereads.check_all()
+            parts.disputed_passages.check_all()
+            parts.lot_merge.reconcile(now)
+            parts.replication.snapshot_joined()
+            parts.replication.pull_soon(member)

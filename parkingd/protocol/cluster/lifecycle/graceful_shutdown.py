@@ -1,0 +1,128 @@
+"""Graceful shutdown: hand over the gates, replicate the last events, and send a goodbye.
+
+A node waits at most `leave_wait_ms` until its gates are accepted and some member has all of its
+events on disk. A node that is alone does not wait. After the handover, an ephemeral node
+decommissions its own replica, because its disk will not come back. It also waits until a member
+has its journal lines.
+"""
+
+from __future__ import annotations
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import Level, Stop
+from parkingd.protocol.api.outcomes import Left
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.history.journal_sync.push import DenialPush
+from parkingd.protocol.replica.saved_values import META_CLEAN_STOP, META_RUNNING, pack_dot
+from parkingd.protocol.replication.decommissioning import Decommissioning
+from parkingd.protocol.replication.replication import Replication
+from parkingd.protocol.wire.messages import Goodbye
+
+PULL_RETRY_MS = 150
+
+
+class GracefulShutdown:
+    """Drives the graceful shutdown of this node."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        replication: Replication,
+        gates: GateOwnership,
+        decommissioning: Decommissioning,
+        own_goodbye: OwnGoodbye,
+        push: DenialPush,
+    ) -> None:
+        self._shared = shared
+        self._gates = gates
+        self._replication = replication
+        self._decommissioning = decommissioning
+        self._own_goodbye = own_goodbye
+        self._push = push
+        self._handles: list[int] = []
+        self._deadline_ms: int | None = None
+        self._pull_ms = 0
+        self._must_decommission = self._is_id_confirmed = False
+        self._decommission_ms = 0
+
+    @property
+    def is_leaving(self) -> bool:
+        """Whether the node is leaving, and so accepts no more writes."""
+        return self._deadline_ms is not None
+
+    def begin(self, handle: int | None, now: Now, *, may_mint: bool) -> None:
+        """Start to leave, or add a client to those that wait for the shutdown."""
+        shared = self._shared
+        if handle is not None:
+            self._handles.append(handle)
+        if self._deadline_ms is not None:
+            return
+        self._deadline_ms = now.mono_ms + shared.settings.leave_wait_ms
+        shared.outbox.notice(Level.INFO, "leaving")
+        if may_mint and not shared.replica.failing:
+            self._is_id_confirmed = True
+            self._own_goodbye.record(now)
+        self._gates.leave(now)
+        shared.journal.summarize_denials(now, is_final=True)
+        self._must_decommission = shared.settings.ephemeral and may_mint
+        self._decommission_ms = now.mono_ms + shared.settings.release_timeout_ms
+
+    def tick(self, now: Now) -> None:
+        """Finish when the gates and the events are safe, or at the timeout."""
+        if self._deadline_ms is None:
+            return
+        shared = self._shared
+        replica = shared.replica
+        if self._must_decommission and (
+            self._gates.is_drained(now) or now.mono_ms >= self._decommission_ms
+        ):
+            self._must_decommission = False
+            self._decommissioning.leave(now)
+        safe_with = None
+        peers = shared.peers_in_lot()
+        for member in peers:
+            row = replica.state.roster.durable.get(member.replica, {})
+            if row.get(replica.id, 0) >= replica.own_seq:
+                safe_with = member.name
+        is_flushed = replica.durable_seq >= replica.own_seq or replica.failing
+        is_drained = not self._must_decommission and self._gates.is_drained(now)
+        is_safe = is_flushed and is_drained and (safe_with is not None or not peers)
+        if (is_safe and not self._push.has_only_copy) or now.mono_ms >= self._deadline_ms:
+            self._finish(safe_with, now)
+        elif now.mono_ms >= self._pull_ms:
+            self._pull_ms = now.mono_ms + PULL_RETRY_MS
+            for member in peers:
+                self._replication.pull(member, now)
+            if self._push.has_only_copy:
+                self._push.tick(now, PULL_RETRY_MS)
+
+    def _finish(self, safe_with: str | None, now: Now) -> None:
+        shared = self._shared
+        shared.journal.summarize_denials(now, is_final=True)
+        self._say_goodbye()
+        replica = shared.replica
+        replica.saved_values[META_RUNNING] = b""
+        if self._is_id_confirmed:
+            replica.saved_values[META_CLEAN_STOP] = pack_dot((replica.id, replica.own_seq))
+        for handle in self._handles:
+            shared.outbox.reply(handle, Left(shared.replica.durable_seq, safe_with))
+        self._handles.clear()
+        shared.outbox.notice(Level.INFO, "left", safe_with=safe_with)
+        if shared.outbox.end is None:
+            shared.outbox.end = Stop()
+
+    def _say_goodbye(self) -> None:
+        """Announce to all members that this incarnation has ended."""
+        shared = self._shared
+        goodbye = Goodbye(shared.replica.durable_seq)
+        shared.outbox.publish(goodbye)
+        for member in shared.members.alive():
+            shared.outbox.send(member.link, goodbye)
+
+    def next_deadline(self, now_ms: int) -> int | None:
+        """When the next `tick` is due."""
+        if self._deadline_ms is None:
+            return None
+        return min(self._deadline_ms, self._pull_ms)

@@ -1,0 +1,63 @@
+"""Routes the messages and the store's answers to the parts of the exchange."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from parkingd.core.time.ids import Now
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.history.journal_sync.pull import JournalPull
+from parkingd.protocol.history.journal_sync.push import DenialPush
+from parkingd.protocol.history.journal_sync.repeats import Repeats
+from parkingd.protocol.history.journal_sync.serving import JournalServer, Request
+from parkingd.protocol.history.journal_sync.sync_context import SyncContext
+from parkingd.protocol.members import Member
+from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastPage, Route
+
+
+class JournalSync:
+    """One node's side of the exchange of journal lines and counts. A node without members sends
+    nothing, and does not query its store."""
+
+    def __init__(
+        self,
+        shared: NodeContext,
+        is_joining: Callable[[], bool],
+        pull: Callable[[Member], None],
+        now: Now,
+    ) -> None:
+        """Create the parts. ``is_joining`` says whether a snapshot is being joined, and ``pull``
+        asks a member for the events that this node lacks."""
+        sync = SyncContext(shared, is_joining)
+        self.on_done, self.oldest_ms = sync.on_done, sync.oldest_ms
+        self.is_storing = sync.is_storing
+        self.pull = JournalPull(shared, sync, pull, now)
+        self.push = DenialPush(shared, sync)
+        self.repeats = Repeats(shared, sync)
+        self._serving = JournalServer(shared, sync, lambda: bool(self.pull.unread()))
+
+    def receive(
+        self,
+        member: Member,
+        link: Address | Route | None,
+        message: Request | PastChanges | PastPage | PastAck,
+        now: Now,
+    ) -> None:
+        """Handle a message from a member of this lot."""
+        if isinstance(message, PastChanges | PastPage):
+            self.pull.receive(member, message, now)
+        elif isinstance(message, PastAck):
+            self.push.on_ack(message, now)
+        elif link is not None:
+            self._serving.receive(member.name, link, message, now)
+
+    def on_database_replaced(self, now: Now) -> None:
+        """Restart the exchange, because a new database may lack lines, and numbers its changes from
+        the start."""
+        self._serving.epoch += 1
+        self.pull.restart(now)
+
+    def tick(self, now: Now) -> None:
+        """Advance the copying and the push. Call this about once a second."""
+        self.pull.tick(now)
+        self.push.tick(now)

@@ -1,0 +1,303 @@
+"""Recovery of records that replication cannot deliver: they are recorded again as new events.
+
+Replication identifies an event by its dot. That fails for the records of a node that may not join
+(`identity.handover`), and when two machines have used one replica id, so that a repair replaces one
+history with the other (`snapshots`). Such records are compared by content instead. A record that is
+missing here is recorded again with its time and its request id, so a car counts once even if its
+first record arrives later, and a later exit still ends its stay.
+
+A future time is corrected by the error of the sender's clock, if that gives a recent time.
+Otherwise the record gets the latest time that it can have: the time at which the sender started, if
+the sender loaded the record from disk, or else the current time. An exit also stays before a later
+visit of its car. If the clock of this node turns out to be the wrong one, the record gets its own
+time back.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from hashlib import blake2b
+from typing import cast
+
+from parkingd.core.cars.plate_list import hides, terms_of
+from parkingd.core.cars.restamping import next_visit
+from parkingd.core.cars.stays import is_corrected, stay_since_ms
+from parkingd.core.events.kinds import (
+    ACCESS_NONE,
+    FLAG_MERGED,
+    FLAG_REDATED,
+    FLAG_REREAD,
+    MATCHED_NONE,
+    Body,
+    Claim,
+    Correction,
+    Enter,
+    Event,
+    Exit,
+    Listing,
+    Removal,
+    Setting,
+)
+from parkingd.core.events.records import (
+    CAUSE,
+    CAUSES,
+    EFFECT_PLATE,
+    LISTED_FIELDS,
+    MATCHED,
+    PLATE,
+    STAY_FIELDS,
+    TIME,
+    TOMBSTONE_FIELDS,
+    UNREAD_FIELDS,
+    Listed,
+    Record,
+    Stay,
+    Tombstone,
+    dot_of,
+    is_of_removal,
+    stay_cause,
+    tombstone_time,
+)
+from parkingd.core.events.terms import NO_TERMS
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime, Now, dot_cause
+from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.replication.tombstone_collector import (
+    TOMBSTONE_RETENTION_MS,
+    exits_known_since_ms,
+)
+from parkingd.protocol.values import removals
+
+
+def exits_first(records: Iterable[Record]) -> list[Record]:
+    """Sort the tombstones before the other records, so that `record_again` skips a stay which a
+    tombstone hides."""
+    return sorted(records, key=lambda record: len(record) != TOMBSTONE_FIELDS)
+
+
+def record_again(
+    shared: NodeContext,
+    records: Iterable[Record],
+    events: Iterable[Event],
+    source: str,
+    now: Now,
+    *,
+    ahead_ms: int = 0,
+    age_ms: int = 0,
+) -> None:
+    """Create new local events for the ``records`` that are missing here, and for the ``events``
+    that are not outdated here. The node must be allowed to create events.
+
+    - ``source`` names the node that had the records, for the journal.
+    - ``ahead_ms``: how far the clock of that node is ahead.
+    - ``age_ms``: the records are at least this old.
+    """
+    replica, state = shared.replica, shared.replica.state
+    now_ms = shared.event_time_ms(now)
+    count = 0
+    known_since = from_ms(exits_known_since_ms(shared, now))
+    latest = latest_of(now_ms)
+    for record in records:
+        body, time = _event_of(state, record, latest)
+        if body is None or (time < known_since and state.context.contains(*dot_of(record))):
+            continue  # The tombstone that ended so old a stay may have been collected.
+        if time <= latest:
+            made = replica.mint_at(body, time)
+            if shared.clock.is_time_unknown(now):  # A repair of this node's time must not move it.
+                replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
+        else:
+            at = _estimated_time(state, record, time - ahead_ms * from_ms(1), now_ms, age_ms)
+            made = replica.mint(body, now_ms) if at is None else replica.mint_at(body, at)
+            replica.intended_times_ms[made.origin, made.seq] = physical_ms(time)
+            if at is not None:
+                shared.clock_offsets.note_delayed((made.origin, made.seq))
+        count += 1
+    for event in events:
+        if (body := _body_of(state, event)) is not None:
+            replica.mint_at(body, event.time + 1)
+            count += 1
+    if count:
+        notice = WarningKind.RECORDS_RECOVERED.of(count=count, name=source)
+        shared.journal.note_warning("notice", notice, now)
+        shared.outbox.notice(Level.WARNING, notice.kind.code, reason=notice.text)
+
+
+def remove_returned(shared: NodeContext, now: Now) -> None:
+    """Remove again the list entries that a repair or a handover has brought back. The node must be
+    allowed to create events."""
+    for dot, entry in list(shared.replica.state.plate_list.returned.items()):
+        shared.replica.mint(Listing(entry[PLATE], ACCESS_NONE, (dot,)), shared.event_time_ms(now))
+
+
+def displaced(
+    dropped: Iterable[Record], sent: Mapping[Dot, Record], *, is_outvoted: bool
+) -> list[Record]:
+    """Select the records that a repair has dropped and that must be recorded again, because they
+    may have been acknowledged to a client.
+
+    A stay that resembles the sender's stay with the same dot is only a damaged copy, and is left
+    out. The exception: the plates differ, and no majority has outvoted this node. Either plate may
+    then be the damaged one, so both are kept as cars.
+    """
+    kept: list[Record] = []
+    for record in dropped:
+        other = sent.get(dot_of(record))
+        if len(record) != STAY_FIELDS or other is None or len(other) != STAY_FIELDS:
+            kept.append(record)
+        elif record[PLATE] == other[PLATE]:
+            continue
+        elif record[TIME] != other[TIME] or record[CAUSE] != other[CAUSE]:
+            kept.append(record)
+        elif not is_outvoted:
+            seq, origin, time, plate, gate, _, extra = record
+            cause = blake2b(repr(record).encode(), digest_size=REQUEST_ID_BYTES).digest()
+            kept.append((seq, origin, time, plate, gate, cause, extra))
+    return kept
+
+
+def _estimated_time(
+    state: LotState, record: Record, corrected: HybridTime, now_ms: int, age_ms: int
+) -> HybridTime | None:
+    """Estimate the true time of a record that is dated in the future; None means now.
+
+    ``corrected`` is the record's time minus the error of the sender's clock. That may still be
+    wrong, because another clock may have dated the record.
+    """
+    is_recent = max(0, now_ms - TOMBSTONE_RETENTION_MS) < physical_ms(corrected) <= now_ms
+    times = [corrected] if is_recent else []
+    if 0 < age_ms < now_ms:
+        latest = from_ms(now_ms - age_ms)
+        if len(record) == TOMBSTONE_FIELDS:
+            latest -= 1  # A stay that the sender had beside a tombstone has followed that exit.
+        times.append(latest)
+    if (came := _next_visit(state, record, latest_of(now_ms))) is not None:
+        times.append(came - 1)
+    return min(times, default=None)
+
+
+def _next_visit(state: LotState, record: Record, latest: HybridTime) -> HybridTime | None:
+    """When the car entered again, if this record is an exit that has matched a stay."""
+    if len(record) != TOMBSTONE_FIELDS:
+        return None
+    tombstone = cast("Tombstone", record)
+    is_matched = not is_of_removal(tombstone) and tombstone[MATCHED] != MATCHED_NONE
+    return next_visit(state.stays, tombstone, latest) if is_matched else None
+
+
+def _event_of(
+    state: LotState, record: Record, latest: HybridTime
+) -> tuple[Body | None, HybridTime]:
+    """The event that recreates this record, and its time. The event is None if the local state
+    already accounts for the record."""
+    if len(record) == STAY_FIELDS:
+        body = _entry(state, record, latest)
+        # An entry in place of a correction must outrank the misread entry, which may still arrive.
+        if isinstance(body, Enter) and is_corrected(record):
+            return body, record[TIME] + 1
+        return body, record[TIME]
+    if len(record) == LISTED_FIELDS:
+        return _listing(state, record), record[TIME]
+    if len(record) == UNREAD_FIELDS:
+        return None, 0
+    return _exit(state, record), tombstone_time(record)
+
+
+def _entry(state: LotState, stay: Stay, latest: HybridTime) -> Enter | Correction | None:
+    _, _, time, plate, gate, own_cause, extra = stay
+    stays = state.stays
+    is_dot_used = state.context.contains(*dot_of(stay))
+    if stays.latest_tombstone_time(plate) >= time:
+        return None
+    if is_dot_used and any(other[TIME] >= time for other in stays.stays_of(plate)):
+        return None  # This stay, or one that has replaced it.
+    cause = stay_cause(stay)
+    raw, since, flags, *later = extra or (None, None, 0)
+    flags &= ~(FLAG_REDATED | FLAG_REREAD)
+    if is_corrected(stay):
+        # As a corrected stay, the copy would survive a removal of the original that is on its way.
+        flags |= FLAG_MERGED
+    entry = Enter(plate, gate, cause, (), raw, since, flags, tuple(later))
+    same_car = stays.stays_of_cause(cause)
+    if own_cause is None and is_dot_used:  # The dot may be the cause of another car.
+        is_here = any(it[TIME] == time for it in same_car)
+        is_restamped = time > latest and _has_cause(state, plate, cause)
+        return None if is_here or is_restamped else entry._replace(cause=None)
+    if stays.is_ended_or_corrected(cause):
+        return None
+    if same_car and is_corrected(stay) and all(it[PLATE] != plate for it in same_car):
+        old = same_car[0][PLATE]
+        covers = tuple(dot_of(it) for it in same_car if it[PLATE] == old)
+        since = stay_since_ms(stay)
+        return Correction(old, covers, plate, gate, cause, None, since, raw, later=tuple(later))
+    return entry if stays.request_effect(cause) is None else None
+
+
+def _has_cause(state: LotState, plate: str, cause: bytes) -> bool:
+    """Whether a stay of this plate has this request id, or a tombstone of this plate names
+    it as ended."""
+    stays = state.stays
+    is_closed = any(cause in tombstone[CAUSES] for tombstone in stays.tombstones_of(plate))
+    return is_closed or cause in map(stay_cause, stays.stays_of(plate))
+
+
+def _was_restamped(state: LotState, tombstone: Tombstone) -> bool:
+    """Whether this node once applied the exit of ``tombstone``, and now has the same or a later
+    exit under another dot. The time in ``tombstone`` may then come from a wrong clock."""
+    _, _, _, plate, _, request, causes, _, _ = tombstone
+    if not state.context.contains(*dot_of(tombstone)):
+        return False
+    effect = state.stays.request_effect(request or dot_cause(dot_of(tombstone)))
+    if effect is not None:
+        return effect[EFFECT_PLATE] == plate
+    return not request and bool(causes) and all(_has_cause(state, plate, it) for it in causes)
+
+
+def _exit(state: LotState, tombstone: Tombstone) -> Exit | Removal | None:
+    _, _, time, plate, gate, request, causes, matched, since = tombstone
+    stays = state.stays
+    # A cause that is a dot may belong to another car here.
+    causes = tuple(
+        cause
+        for cause in causes
+        if all(it[CAUSE] is not None or it[PLATE] == plate for it in stays.stays_of_cause(cause))
+    )
+    covers = tuple(dot_of(stay) for stay in stays.stays_of(plate) if stay_cause(stay) in causes)
+    if is_of_removal(tombstone):
+        return removals.closing(plate, causes, covers) if covers else None
+    is_outdated = stays.latest_tombstone_time(plate) >= min(time, state.clock.last)
+    if not covers and (is_outdated or _was_restamped(state, tombstone)):
+        return None
+    return Exit(plate, gate, request, covers, causes, matched, since)
+
+
+def _listing(state: LotState, entry: Listed) -> Listing | None:
+    _, _, time, plate, access, until, group, (reason, terms) = entry
+    # Version 0.2.0 stores an entry without its terms. The whole entry outranks such a copy.
+    rank, covers = (time, terms != NO_TERMS), []
+    for other in state.plate_list.of(plate):
+        if (other[TIME], terms_of(other) != NO_TERMS) >= rank:
+            if hides(other, entry):
+                return None
+        elif other[TIME] == time or hides(entry, other):
+            covers.append(dot_of(other))
+    return Listing(plate, access, tuple(covers), until, group, reason, terms)
+
+
+def _body_of(state: LotState, event: Event) -> Body | None:
+    """The body with which to record this setting, gate claim or list removal again; None for any
+    other event, or if a later event has superseded this one."""
+    match event.body:
+        case Setting() as body if state.metadata.latest_time(body) <= event.time:
+            return body
+        case Claim(gate=gate) as body if state.metadata.claim_event(gate) == event:
+            return body
+        case Listing(plate=plate, access=access) as body if access == ACCESS_NONE:
+            earlier = (it for it in state.plate_list.of(plate) if it[TIME] < event.time)
+            covers = tuple(map(dot_of, earlier))
+            # `REASON_MOVED` refers to the previous event, which is another one now.
+            return body._replace(covers=covers, reason="") if covers else None
+        case _:
+            return None
