@@ -214,7 +214,7 @@ def test_a_link_signs_the_visitor_in_once_and_his_office_survives_any_kill() -> 
             assert browse(f"{page}v1/sign_out", {})[0] == 200
             assert browse(f"{page}v1/office")[0] == 401
             assert browse(office.proxy.link)[1] == page
-            lanes.checksum()
+            lanes.root()
             lanes.kill("larry")
             assert browse(f"{page}v1/let_in", {"plate": DRIVER, "gate": GATES})[0] == 200
             for process in cluster.processes.values():

@@ -256,7 +256,7 @@ def test_replicas_that_stay_different_are_detected(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr("parkingd.cli.demo.lane_computers.AGREE_S_MAX", 0.0)
     nodes = FakeNodes({"larry": [], "gary": [], "harry": []}, inside=0)
     with pytest.raises(Unexpected, match="the replicas are not identical"):
-        nodes.checksum()
+        nodes.root()
 
 
 def test_an_occupancy_that_differs_from_the_operators_ends_the_replay() -> None:

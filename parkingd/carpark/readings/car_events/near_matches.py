@@ -1,5 +1,5 @@
 """Near matches: readings that are like a listed plate
-(docs/office/signed_tokens.md#misread-plates).
+(docs/office/tickets.md#misread-plates).
 
 By the setting ``near-match``, a reading that matches exactly one listed plate is recorded under
 that plate, and its event keeps the reading. Whatever the setting, a response names the denied
