@@ -164,7 +164,7 @@ class SqliteStore:
     def open(
         cls, data_dir: DataDir, *, wall_ms: int, on_fact: OnFact, damage: str | None = None
     ) -> tuple[SqliteStore, StoredState]:
-        """Load what is stored and commit a new incarnation: see `succession.open_latest`.
+        """Load what is stored and commit a new incarnation: see `replica_ids.open_latest`.
 
         ``on_fact`` is called from the writer thread, not before this returns: `Persisted` with
         the newest token after each commit, `StorageFailed` once when commits begin to fail,

@@ -4,9 +4,18 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
+from tests import ROOT
 from tools.docs.shell import typed
+
+MANUAL = (
+    ROOT / "README.md",
+    ROOT / "CONTRIBUTING.md",
+    ROOT / "examples/README.md",
+    *sorted((ROOT / "docs").rglob("*.md")),
+)
 
 FENCE = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
@@ -17,6 +26,13 @@ def text_of(page: Path) -> str:
 
 def blocks(page: Path, language: str) -> list[str]:
     return [body for found, body in FENCE.findall(text_of(page)) if found == language]
+
+
+@cache
+def inline(page: Path) -> list[str]:
+    """Every piece of inline code, on one line."""
+    prose = FENCE.sub("", text_of(page))
+    return [re.sub(r"\s+", " ", code) for code in re.findall(r"`([^`]+)`", prose)]
 
 
 def words(line: str) -> list[str]:

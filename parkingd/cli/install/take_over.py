@@ -50,7 +50,7 @@ def move_record(config: Config) -> None:
 
 def adopt_cameras(park: CarPark, config: Config) -> dict[str, object]:
     """Replicate the cameras of the node's own file. Returns those that must stay there, because the
-    car park has another camera of that name. Raises `client.Error`."""
+    car park has another camera of that name. Raises `parkingd.Error`."""
     file = park.export_devices().file
     replicated = tomllib.loads(file).get(CAMERAS, {})
     new = [camera for camera in config.cameras if camera.name not in replicated]

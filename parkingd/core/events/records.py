@@ -41,7 +41,7 @@ UnknownRecord: TypeAlias = tuple[int, ReplicaId, int, bytes]
 """(seq, origin, kind, packed). Packed is the event as it was received, without its dot."""
 
 Listed: TypeAlias = tuple[int, ReplicaId, HybridTime, str, int, int | None, str, tuple[str, Terms]]
-"""(seq, origin, time, plate, access, until, group, (reason, terms)); see `events.Listing`."""
+"""(seq, origin, time, plate, access, until, group, (reason, terms)); see `kinds.Listing`."""
 
 Record: TypeAlias = Stay | Tombstone | UnknownRecord | Listed
 

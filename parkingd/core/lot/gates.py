@@ -29,8 +29,8 @@ SCORE_MAX: Final = 2**64 - 1
 
 
 class FencingToken(NamedTuple):
-    """The proof of ownership that accompanies every action at a gate. A barrier refuses a token
-    below the highest it has seen."""
+    """The rank of a claim. An admission returns it, so that a client's barrier controller can
+    refuse a stale owner. The pulses that nodes send to relays carry no token."""
 
     epoch: int
     score: int

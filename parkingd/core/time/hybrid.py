@@ -3,7 +3,8 @@
 A time packs 48 bits of milliseconds since 1970 and a 16-bit counter into one int, so times compare
 as ints. A new time is greater than every time issued or merged before it. A full counter carries
 into the milliseconds. One limit applies: a remote time never moves the clock more than
-`AHEAD_MS_MAX` ahead of the cluster time (see `HybridClock.limit`, and `selection` for that time).
+`AHEAD_MS_MAX` ahead of the cluster time (see `HybridClock.limit`, and `protocol.clock` for that
+time).
 
 Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (2014), section 3, in
 the compact form of its section 6.

@@ -86,8 +86,8 @@ class NodeContext:
         self.is_yielding = False
         """Another process holds this node's name, so it records nothing: see `name_conflicts`."""
         self.may_defer_id = False
-        """The replica id is unconfirmed, and nobody waits for an event yet: see `own_id`. A part
-        that gets a request which needs an event or the owner of a gate clears this."""
+        """The replica id is unconfirmed, and nobody waits for an event yet: see `ReplicaIdCheck`. A
+        part that gets a request which needs an event or the owner of a gate clears this."""
         self.process = 0
         """A number that distinguishes this process from others with its name: see
         `Hello.process`."""

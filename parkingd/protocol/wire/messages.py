@@ -557,7 +557,7 @@ class DelegatedAnswer(NamedTuple):
 
 
 class Quality(NamedTuple):
-    """The cars of one camera in the last day: see `devices.quality`."""
+    """The cars of one camera in the last day: see `device_status.quality`."""
 
     cars: int = 0
     unreadable: int = 0

@@ -193,7 +193,7 @@ def select(
 
 def keep_released_counts(connection: sqlite3.Connection) -> None:
     """Keep the counts of a journal from version 0.1.0 or 0.2.0 from changing at its first recount,
-    by storing the `released.kept_verdicts`."""
+    by storing the `legacy_counts.kept_verdicts`."""
     sql = f"""SELECT {_LINE} FROM journal WHERE type IN {(*JUDGED_TYPES, CONFLICT)}
         AND (plate IS NULL OR plate IN (SELECT plate FROM journal WHERE type = '{CONFLICT}'
             OR instr(detail, '"{CONFLICT}"') OR type = 'removed')) AND json_valid(detail)

@@ -185,7 +185,8 @@ class Database:
     def open(cls, path: Path) -> Database:
         """Open a file, creating it with its tables (mode 0600) when it is missing or empty.
 
-        Raises sqlite3.Error (see `damage.is_damage`), OSError, and ConfigError for a newer format.
+        Raises sqlite3.Error (see `failures.is_damage`), OSError, and ConfigError for a newer
+        format.
         """
         # SQLite would create it readable for all; its WAL takes over this mode too.
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)

@@ -1,8 +1,8 @@
 """Integrity checks of a database: at the start, for a backup, and in small steps while it is used.
 
-Every function raises sqlite3.Error; `damage.is_damage` tells whether the file is at fault. No check
-writes to the disk. The journal and its counts have no checksum: their checks find rows that cannot
-be read, but not a changed letter.
+Every function raises sqlite3.Error; `failures.is_damage` tells whether the file is at fault. No
+check writes to the disk. The journal and its counts have no checksum: their checks find rows that
+cannot be read, but not a changed letter.
 """
 
 from __future__ import annotations

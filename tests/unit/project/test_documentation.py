@@ -28,7 +28,7 @@ from parkingd.storage.disk.data_dir import IDENTITY_FORMAT
 from parkingd.storage.state.database_format import FORMAT
 from tests import ROOT
 from tests.support.certificates import make_certificate
-from tests.support.markdown import FENCE, blocks, shell_lines, text_of, words
+from tests.support.markdown import FENCE, MANUAL, blocks, inline, shell_lines, text_of, words
 from tests.support.programs import program_or_skip
 from tools.docs.pages import MADE
 from tools.docs.shell import calls
@@ -41,12 +41,6 @@ EVENT_PAGE = ROOT / "docs/reference/events.md"
 COMMAND_PAGE = ROOT / "docs/reference/commands.md"
 CONFIGURATION_PAGE = ROOT / "docs/reference/configuration.md"
 TESTING = ROOT / "docs/internals/testing.md"
-MANUAL = (
-    README,
-    ROOT / "CONTRIBUTING.md",
-    ROOT / "examples/README.md",
-    *sorted(DOCS.rglob("*.md")),
-)
 PAGES = (*MANUAL, CHANGELOG)
 
 SETTINGS = {option.environment for option in OPTIONS} | set(OTHER_VARIABLES)
@@ -55,13 +49,6 @@ OF_EVENTS = {EVENT_VARIABLE, *map(variable_of, HOOK_FIELDS)}
 
 PROGRAMS = ("parkingd", "parkingd-ctl", "python")
 BLANK = re.compile(r"\s+")
-
-
-@cache
-def inline(page: Path) -> list[str]:
-    """Every piece of inline code, on one line."""
-    prose = FENCE.sub("", text_of(page))
-    return [BLANK.sub(" ", code) for code in re.findall(r"`([^`]+)`", prose)]
 
 
 def commands(*pages: Path) -> list[list[str]]:
@@ -285,16 +272,6 @@ def test_every_page_that_a_message_an_alert_the_chart_or_a_comment_names_exists(
     assert linked
     assert [page for page, _ in linked if not (DOCS / page).exists()] == []
     assert [it for it in linked if it[1] and it[1] not in anchors(DOCS / it[0])] == []
-
-
-def test_every_name_in_the_tour_is_in_a_file_that_its_section_links() -> None:
-    page = DOCS / "internals/how-it-works.md"
-    stops = text_of(page).split("## The tour")[1].split("\n## ")[0].split("\n### ")[1:]
-    assert stops
-    for stop in stops:
-        code = "".join(text_of(page.parent / it) for it in re.findall(r"\]\((.+?\.py)\)", stop))
-        for name in re.findall(r"`(?:\w+\.)?(\w+)`", stop):
-            assert re.search(rf'(def |class |= "){name}\b', code), name
 
 
 def described_packages() -> list[str]:

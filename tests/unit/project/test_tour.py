@@ -1,0 +1,86 @@
+"""The tour names code that exists and that a node runs, and it states the length of that code."""
+
+from __future__ import annotations
+
+import ast
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests import ROOT
+from tests.support.markdown import text_of
+from tests.support.scripted import Stage
+from tests.support.source_names import tree_of
+from tests.support.watching import enter
+
+PAGE = ROOT / "docs/internals/how-it-works.md"
+STOPS = text_of(PAGE).split("## The tour")[1].split("\n## ")[0].split("\n### ")[1:]
+
+
+def files_of(stop):
+    """The files that are linked below the heading of a stop."""
+    links = re.findall(r"\]\((.+?\.py)\)", stop.split("\n\n")[1])
+    return [(PAGE.parent / it).resolve() for it in links]
+
+
+def definitions(scope, prefix=""):
+    for node in scope.body:
+        if isinstance(node, ast.FunctionDef | ast.ClassDef):
+            yield prefix + node.name, node
+            yield from definitions(node, f"{prefix}{node.name}.")
+
+
+def to_read(stop):
+    """The definitions that the stop's paragraph "Read ..." names, by file and qualified name."""
+    defined = {(it, name): node for it in files_of(stop) for name, node in definitions(tree_of(it))}
+    (paragraph,) = (it for it in stop.split("\n\n") if it.startswith("Read "))
+    found = {}
+    for name in re.findall(r"`(.+?)`", paragraph):
+        keys = [key for key in defined if f".{key[1]}".endswith(f".{name}")]
+        assert len(keys) == 1, f"{name} names {len(keys)} definitions in the files of its stop"
+        found[keys[0]] = defined[keys[0]]
+    return found
+
+
+def test_the_stated_lengths_are_those_of_the_named_code():
+    stated, counted, opened = [], [], set()
+    for stop in STOPS:
+        docstrings = [tree_of(it).body[0] for it in set(files_of(stop)) - opened]
+        opened.update(files_of(stop))
+        nodes = (*docstrings, *to_read(stop).values())
+        counted.append(sum(it.end_lineno - it.lineno + 1 for it in nodes))
+        stated.append(int(re.search(r"\((\d+) lines\)", stop)[1]))
+    total = int(re.search(r"about\s+(\d+)\s+lines", text_of(PAGE))[1])
+    assert [*counted, sum(counted)] == pytest.approx([*stated, total], rel=0.15)
+
+
+def play_cars_and_faults():
+    stage = Stage()
+    a, b, _ = stage.found("a", "b", "c")
+    enter(a, "A1")
+    b.exit("A1")
+    stage.partition("c")
+    a.track("A1")
+    stage.heal()
+    stage.pass_ms(1_000)
+    stage.partition("c")
+    stage.pass_ms(5_000)
+    stage.heal()
+    stage.pass_ms(30_000)
+
+
+@pytest.mark.slow
+def test_nodes_run_every_function_of_the_tour():
+    called = set()
+    sys.setprofile(lambda frame, *_: called.add(frame.f_code))
+    try:
+        play_cars_and_faults()
+    finally:
+        sys.setprofile(None)
+    ran = {(Path(it.co_filename).resolve(), it.co_qualname) for it in called}
+    named = {key: node for stop in STOPS for key, node in to_read(stop).items()}
+    functions = {key for key, node in named.items() if isinstance(node, ast.FunctionDef)}
+    assert functions
+    assert functions - ran == set()
