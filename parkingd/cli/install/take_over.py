@@ -15,7 +15,7 @@ from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.config.toml_text import toml_value
 from parkingd.peers.secrets.sealing import KEYS_FILE
-from parkingd.storage.damage.succession import continue_in_copy
+from parkingd.storage.damage.replica_ids import continue_in_copy
 from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
 
 
@@ -50,7 +50,7 @@ def move_record(config: Config) -> None:
 
 def adopt_cameras(park: CarPark, config: Config) -> dict[str, object]:
     """Replicate the cameras of the node's own file. Returns those that must stay there, because the
-    car park has another camera of that name. Raises `client.Error`."""
+    car park has another camera of that name. Raises `parkingd.Error`."""
     file = park.export_devices().file
     replicated = tomllib.loads(file).get(CAMERAS, {})
     new = [camera for camera in config.cameras if camera.name not in replicated]

@@ -26,6 +26,7 @@ from parkingd.core.events.kinds import (
 )
 from parkingd.core.lot.access import is_access_key
 from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
+from parkingd.core.lot.chunked_registers import ChunkedRegisters, head_key, is_text_key
 from parkingd.core.lot.device_tables import devices_in, shown_table
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
@@ -66,7 +67,6 @@ from parkingd.core.lot.registers import (
     named_gate_of,
     pulsed_gate_of,
 )
-from parkingd.core.lot.texts import Texts, head_key, is_text_key
 from parkingd.core.lot.timetables import PERSON, SiteTime
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
@@ -138,7 +138,7 @@ class LotMetadata:
         """Counts how often a register of a group was replaced."""
         self._recounts: dict[str, int] = {}
         self.hand_count = HandCount()
-        self.texts = Texts()
+        self.texts = ChunkedRegisters()
         self.notified: dict[str, str] = {}
         """The registers that record notifications, with the prefix `recipients.NOTIFIED`; read
         only."""
@@ -157,7 +157,7 @@ class LotMetadata:
         """The number of gates; 0 without a lot."""
         self.admission = ""
         """``local``, ``escrow`` or ``strong``; empty without a lot."""
-        self.has_level_6_mark = False
+        self.has_version_guard = False
         self.time_zone = ""
         """A stored zone (see `core.time.zones`); empty if none is set."""
         self.near_match = str(self.rule(NEAR_MATCH))
@@ -285,7 +285,7 @@ class LotMetadata:
             admission = registers.get("admission")
             mode = admission if isinstance(admission, str) else founding.admission
             self.admission = mode.removesuffix(LEVEL_3_RULES).removesuffix(LEVEL_6_RULES)
-            self.has_level_6_mark = mode.endswith(LEVEL_6_RULES)
+            self.has_version_guard = mode.endswith(LEVEL_6_RULES)
         self.near_match = str(self.rule(NEAR_MATCH))
         self.apart = str(self.rule(APART_KEY))
         self.reread_ms = int(self.rule(REREAD)) * 1_000
@@ -306,8 +306,8 @@ class LotMetadata:
 
     @property
     def needs_level_6(self) -> bool:
-        """Whether version 0.5.0 must be kept out. A setting may arrive before the mark does."""
-        return self.has_level_6_mark or bool(self.modes.timed or self.limits)
+        """Whether version 0.5.0 must be kept out. A setting may arrive before the guard does."""
+        return self.has_version_guard or bool(self.modes.timed or self.limits)
 
     def rule(self, key: str) -> int | str:
         """The effective value of this key of `registers.RULES`. For ``admit``, see `modes`."""

@@ -185,7 +185,8 @@ class Database:
     def open(cls, path: Path) -> Database:
         """Open a file, creating it with its tables (mode 0600) when it is missing or empty.
 
-        Raises sqlite3.Error (see `damage.is_damage`), OSError, and ConfigError for a newer format.
+        Raises sqlite3.Error (see `failures.is_damage`), OSError, and ConfigError for a newer
+        format.
         """
         # SQLite would create it readable for all; its WAL takes over this mode too.
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT, 0o600)
@@ -448,7 +449,7 @@ class Database:
             self.descriptor = -1
 
     def copy_to(self, path: Path, between_steps: Callable[[], None]) -> None:
-        """Copy the committed state into a new single file that claims no replica id.
+        """Copy the committed state into a new single file that contains no replica id.
 
         ``between_steps`` is called every 1 MiB and may apply and commit; the copy includes those
         commits. An exception from it aborts the copy. The caller syncs the file, so that no commit

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.core.cars.stays import OLDEST_MIN, stay_since_ms
-from parkingd.core.count.history import History
+from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.silent_exits import is_silent
 from parkingd.core.lot.devices import IN
 from parkingd.core.lot.registers import CLOSED, COUNT, STAY_HOURS
@@ -22,8 +22,8 @@ CHECK_MS: Final = 5_000
 CARS_MIN: Final = 5
 """The minimum number of cars that can show that the count is wrong."""
 
-DRIFT_SHARE: Final = 0.05
-"""A count has drifted if it is wrong by this share of the spaces, or by `OLDEST_MIN` cars."""
+DRIFT_FRACTION: Final = 0.05
+"""A count has drifted if it is wrong by this fraction of the spaces, or by `OLDEST_MIN` cars."""
 
 
 class CountWarnings:
@@ -48,7 +48,7 @@ class CountWarnings:
             self._key = key
         return self._warnings
 
-    def _silent_exits(self, state: LotState, history: History) -> Iterator[NodeWarning]:
+    def _silent_exits(self, state: LotState, history: VisitHistory) -> Iterator[NodeWarning]:
         metadata, now = state.metadata, state.count.now
         for gate, exits in sorted(history.exit_times.items()):
             lane = metadata.devices.gates.get(gate)
@@ -74,7 +74,7 @@ class CountWarnings:
 def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
     """The warning that cars which have left still count. It needs both unmatched exits and old
     stays. In a lot with cameras, one of the two is enough."""
-    cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_SHARE * state.metadata.spaces)))
+    cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_FRACTION * state.metadata.spaces)))
     if state.metadata.setting_event(COUNT) or min(state.inside, state.stays.visible_count) < cars:
         return
     has_unmatched = state.stays.unmatched_count >= cars
