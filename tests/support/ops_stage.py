@@ -17,6 +17,7 @@ from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Address, Message, Sender
+from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.http.messages import Request, Response
 from parkingd.web.http.server import HttpServer
 from parkingd.web.ops.capacity import Router
@@ -182,6 +183,7 @@ class OpsOnStage:
         self.ticked_ms: int | None = None
         """The time of the last timer tick; None: now."""
         self.network = Counters()
+        self.backups: DailyBackups | None = None
         self._handles = count(1_000_000)
         self._pending = {}
         calls = SimpleNamespace(node=box.name, query=self._query)
@@ -233,11 +235,11 @@ class OpsOnStage:
             now=now,
             ticked_ms=now.mono_ms if self.ticked_ms is None else self.ticked_ms,
             is_discovered=True,
-            started_s=1.0,
+            started_s=1_234.0,
             network=self.network,
             control=Counter(requests=3),
             certificate_expiries_s={"api_cert": 2_000_000_000},
-            backups=None,
+            backups=self.backups,
         )
 
     def __enter__(self) -> OpsOnStage:

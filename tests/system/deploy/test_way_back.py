@@ -94,7 +94,7 @@ def test_only_a_confirmed_purge_deletes_the_cars(machine: Machine) -> None:
     assert (machine.service(), machine.plates()) == (RUNNING, {"KEPT1"})
 
     settings = machine.files("etc/parkingd", "etc/sysusers.d")
-    machine.parkingd("uninstall")
+    assert "The cars stay" in machine.parkingd("uninstall")
     kept = blank | settings | machine.files("var/lib/parkingd", "srv")
     assert (changes(kept, machine.files()), machine.service()) == (set(), ABSENT)
     machine.shell(f"id parkingd; grep -q KEPT1 {DATA}/parkingd.db")
@@ -103,6 +103,9 @@ def test_only_a_confirmed_purge_deletes_the_cars(machine: Machine) -> None:
 
     backups = machine.files("srv")
     machine.shell(f"mv {DATA} /srv/disk; ln -s /srv/disk {DATA}")
-    machine.parkingd("uninstall --purge", stdin=f"{NAME}\n")
+    printed = machine.parkingd("uninstall --purge", stdin=f"{NAME}\n")
+    assert "Its cars are lost" in printed
+    assert "The cars stay" not in printed
+    assert "backups" not in printed
     assert changes(blank | backups, machine.files()) == set()
     machine.run("id", "parkingd", status=1)

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import shutil
+import tempfile
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -12,6 +14,7 @@ from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.storage.backup import daily_backups
 from parkingd.storage.backup.daily_backups import KEPT, DailyBackups
+from parkingd.storage.disk.files import SPARE_BYTES
 from tests.support.polling import until
 
 HOUR_MS = 3_600_000
@@ -163,3 +166,24 @@ def test_backups_in_the_data_directory_make_room_but_the_newest_stays(
     assert len(scene.files()) == 3
     assert scene.at(50) == []
     assert scene.files() == before[-1:]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("other_disk", "tight", "copies"),
+    [(None, "folder", 2), ("/dev/shm", "folder", 1), ("/dev/shm", "data", 1)],
+)
+def test_a_backup_needs_room_for_each_copy_on_its_disk(
+    scene: Scene, monkeypatch: pytest.MonkeyPatch, other_disk: str | None, tight: str, copies: int
+) -> None:
+    def disk_usage(path: Path) -> SimpleNamespace:
+        return SimpleNamespace(free=free if path == getattr(scene, tight) else 1 << 60)
+
+    monkeypatch.setattr(shutil, "disk_usage", disk_usage)
+    with tempfile.TemporaryDirectory(dir=other_disk or scene.data.parent) as folder:
+        scene.folder = Path(folder)
+        scene.restart()
+        free = copies * scene.database.stat().st_size + SPARE_BYTES - 1
+        assert (scene.at(0), scene.copies) == (["backup_failed"], 0)
+        free += 1
+        assert (scene.at(0), scene.files()) == ([], [FIRST])

@@ -278,6 +278,18 @@ def test_the_last_part_commits_all_parts(bench: Bench) -> None:
     assert state.meta == {"kept": b"1"}
 
 
+@pytest.mark.slow
+def test_closing_in_an_open_transaction_fails_the_backup_that_waits_for_it(tmp_path: Path) -> None:
+    bench, results = SqliteBench(tmp_path / "data"), []
+    bench.start()
+    bench.submit(Persist(open_ended=True, records=((A, 1, b"part"),), token=1))
+    bench.store.backup(tmp_path / "backup.db", results.append)
+    bench.store.read_counts(0, results.append)
+    assert not bench.close()
+    assert list(map(str, results)) == ["the daemon stopped before the backup was made"]
+    assert list(tmp_path.iterdir()) == [bench.path]
+
+
 def test_a_batch_before_an_open_transaction_does_not_wait_for_its_end(bench: Bench) -> None:
     bench.start()
     bench.submit(Persist(records=((A, 1, b"x"),), token=1))

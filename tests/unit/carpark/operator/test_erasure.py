@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from unittest.mock import Mock
 
 import pytest
 
+from parkingd.carpark.operator import erasure
 from parkingd.carpark.operator.list_writes import STILL_ERASED
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.erased import erased_key, erasure_register
@@ -449,6 +451,20 @@ def test_a_plate_is_erased_under_a_region_that_the_command_does_not_know(
         assert not traces(box)
         assert "KA314" not in stored_lines(box)
     assert len(checksums(*boxes)) == 1
+
+
+@pytest.mark.slow
+def test_all_cars_are_searched_for_other_spellings_only_once_for_each_erasure(monkeypatch) -> None:
+    monkeypatch.setattr(erasure, "erased_among", search := Mock(wraps=erasure.erased_among))
+    (a,) = Stage().found("a")
+    for count, plate in enumerate(("KA314", "MZ271")):
+        assert search.call_count == count
+        forget(a, plate)
+        a.stage.pass_ms(4_000)
+    a.node._shared.replica.log_erasure.spellings.add(FRENCH)  # A late find in a long event log.
+    a.stage.pass_ms(4_000)
+    assert erased_key(FRENCH) in a.node.state.stays.erased
+    assert search.call_count == 2
 
 
 def test_a_plate_with_a_region_is_erased_in_that_region_only() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 from dataclasses import replace
+from itertools import compress, product
 from pathlib import Path
 from typing import Any
 
@@ -92,6 +93,35 @@ def test_an_existing_machine_cookie_is_kept_and_the_node_saves_its_own(tmp_path:
     assert load_cookie(text=None, file=None, home=tmp_path).text == "old"
     with pytest.raises(ConfigError, match="--ephemeral"):
         keep("new", tmp_path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_there", list(product((False, True), repeat=4)), ids=str)
+def test_the_preview_and_the_start_take_the_first_source_that_has_a_cookie(
+    tmp_path: Path, is_there: tuple[bool, ...]
+) -> None:
+    present = list(compress(("text", "file", DATA_DIR_FILE, DEFAULT_FILE), is_there))
+    for name in present:
+        (tmp_path / name).touch(mode=0o600)
+        (tmp_path / name).write_text(name)
+    text = "text" if "text" in present else None
+    file = tmp_path / "file" if "file" in present else None
+    sources = CookieSources(text, file, tmp_path, tmp_path)
+    previewed = preview_cookie(sources, None)
+    assert {it.name for it in tmp_path.iterdir()} == set(present)
+    if present:
+        assert previewed.text == find_cookie(sources, None).text == present[0]
+    else:
+        assert previewed is None
+
+
+@pytest.mark.slow
+def test_the_preview_fails_like_the_start_if_no_cookie_can_be_saved(tmp_path: Path) -> None:
+    for home, invitation in ((None, None), (tmp_path / "no", None), (tmp_path / "no", INVITATION)):
+        valid = invitation and replace(invitation, until_s=2**40)
+        for look_up in (preview_cookie, find_cookie):
+            with pytest.raises(ConfigError, match="cookie"):
+                look_up(CookieSources(None, None, home, None), valid)
 
 
 def test_an_expired_invitation_cannot_install_a_new_cookie(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -11,6 +12,8 @@ from parkingd.web.http.messages import Request
 from parkingd.web.office import throttle
 from parkingd.web.office.browser_rules import forgery, to_https
 from parkingd.web.office.passwords import hash_password, is_password, weakness
+from parkingd.web.office.session_paths import SESSION_PATHS
+from parkingd.web.office.sessions import Sessions
 from parkingd.web.office.signed_tokens import TokenSigner
 from parkingd.web.office.throttle import Throttle
 
@@ -124,3 +127,15 @@ def test_plain_http_is_redirected_for_a_visitor_and_refused_for_a_program() -> N
     assert to_https(Request("GET", "/v1/lot", host)).status == 403
     assert to_https(Request("POST", "/", host)).status == 403
     assert to_https(Request("GET", "/", {"host": "a@b/c"})).status == 403
+
+
+@pytest.mark.slow
+def test_waiting_sign_ins_take_no_connection_from_a_sign_out_or_a_link() -> None:
+    sessions = Sessions(Mock(), Mock(secret=b"secret"), Mock, str, has_ca=False)
+    pools = {
+        it.name: sessions.route(Request("POST", target, {}), it).pool
+        for target, it in SESSION_PATHS.items()
+        if it.name != "session"
+    }
+    sign_ins = pools.pop("sign_in")
+    assert all(sign_ins.connections_max < it.connections_max for it in pools.values())

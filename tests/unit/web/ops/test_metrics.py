@@ -130,7 +130,7 @@ def test_the_lot_and_the_gates_are_as_the_node_reports_them(ops: OpsOnStage) -> 
     assert values["build_info"] == {
         ("scripted", "gary", platform.python_version(), __version__, "1"): 1
     }
-    assert values["start_time_seconds"][()] == 1
+    assert values["start_time_seconds"][()] == 1_234
     assert list(values["certificate_expiry_timestamp_seconds"].values()) == [2_000_000_000]
     assert values["control_requests_total"][()] == 3
 
