@@ -32,15 +32,22 @@ DISK_REPAIRED = "Resolved: on a, the disk has free space again."
 
 
 class Site:
+    """Tests watch the recipient ``phone``. A second one has the same options and never fails. It
+    is the first in the order of names on one node, and the last on several."""
+
     def __init__(self, names: str = "ab", admission: str = "local", **options) -> None:
         self.stage = Stage()
         self.boxes = self.stage.found(*names, admission=admission)
         self.offline, self.attempts, self.sent = set(), [], []
         for box in self.boxes:
             box.on_order = self._deliver
-        self.boxes[0].ask(adding("phone", **options), Change)
+        for name in ("phone", "desk" if len(names) == 1 else "tablet"):
+            self.boxes[0].ask(adding(name, **options), Change)
 
     def _deliver(self, box, order) -> None:
+        if order.secret != "passwords.phone":
+            box.observe(Notified(order.number))
+            return
         self.attempts.append(box.name)
         if box.name not in self.offline:
             self.sent.append(" | ".join(map(" / ".join, order.paragraphs)))
@@ -192,7 +199,7 @@ def test_a_failed_delivery_is_a_warning_and_is_retried_with_backoff() -> None:
     site.within(280)
     assert len(site.attempts) == 4
     assert "notification_failed" in do(a, "status").warning_codes
-    assert do(a, "recipients").items[0].reason == "no route"
+    assert [it.reason for it in do(a, "recipients").items] == ["", "no route"]
     site.offline.clear()
     assert FULL_DISK.text in site.within(40)[0]
     assert "notification_failed" not in do(a, "status").warning_codes
@@ -332,8 +339,9 @@ def test_a_test_that_hangs_is_answered_by_its_deadline() -> None:
 
 def test_recipients_are_limited_and_a_removal_erases_the_sealed_url() -> None:
     (a,) = Site("a").boxes
-    assert "SEALED" in str(a.node.state.metadata.events)
-    do(a, "notify_remove", name="phone")
+    for name in ("phone", "desk"):
+        assert "SEALED" in str(a.node.state.metadata.events)
+        do(a, "notify_remove", name=name)
     assert "SEALED" not in str(a.node.state.metadata.events) + str(a.journal)
     for number in (*range(RECIPIENTS_MAX), 0):
         a.ask(adding(f"n{number}"), Change)

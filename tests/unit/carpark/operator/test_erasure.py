@@ -454,6 +454,29 @@ def test_a_plate_is_erased_under_a_region_that_the_command_does_not_know(
 
 
 @pytest.mark.slow
+def test_a_spelling_that_only_a_request_id_still_has_is_erased() -> None:
+    (a,) = Stage().found("a")
+    corrected_once(a)
+    for _ in range(3):
+        a.stage.mono_ms += 6 * 3_600_000
+        a.stage.pass_ms(20_000)
+    assert [it for it in traces(a) if "disk" not in it] == ["requests"]
+    forget(a)
+    a.stage.pass_ms(4_000)
+    assert traces(a) == []
+
+
+@pytest.mark.slow
+def test_a_spelling_waits_until_the_node_may_record_its_erasure() -> None:
+    (a,) = Stage().found("a")
+    forget(a)
+    a.node._shared.replica.log_erasure.spellings.add(FRENCH)
+    for may_mint in (False, True):
+        erasure.SpellingErasure(a.node._shared, Mock(return_value=may_mint)).tick(a.now)
+        assert (erased_key(FRENCH) in a.node.state.stays.erased) == may_mint
+
+
+@pytest.mark.slow
 def test_all_cars_are_searched_for_other_spellings_only_once_for_each_erasure(monkeypatch) -> None:
     monkeypatch.setattr(erasure, "erased_among", search := Mock(wraps=erasure.erased_among))
     (a,) = Stage().found("a")

@@ -117,11 +117,16 @@ def test_the_preview_and_the_start_take_the_first_source_that_has_a_cookie(
 
 @pytest.mark.slow
 def test_the_preview_fails_like_the_start_if_no_cookie_can_be_saved(tmp_path: Path) -> None:
-    for home, invitation in ((None, None), (tmp_path / "no", None), (tmp_path / "no", INVITATION)):
-        valid = invitation and replace(invitation, until_s=2**40)
+    missing, valid = tmp_path / "missing", replace(INVITATION, until_s=2**40)
+    for sources, invitation in (
+        (CookieSources(None, None, None, None), None),
+        (CookieSources(None, None, missing, None), None),
+        (CookieSources(None, None, missing, None), valid),
+        (CookieSources(None, missing / "named", None, missing), valid),
+    ):
         for look_up in (preview_cookie, find_cookie):
             with pytest.raises(ConfigError, match="cookie"):
-                look_up(CookieSources(None, None, home, None), valid)
+                look_up(sources, invitation)
 
 
 def test_an_expired_invitation_cannot_install_a_new_cookie(tmp_path: Path) -> None:

@@ -197,7 +197,6 @@ def test_the_mode_strong_adds_the_values_of_the_quorum() -> None:
             gary.node.counters[f"engine_{key}"] = count
         assert [it for it in samples(ops) if "majority" in it or "exits_waiting" in it] == [
             'degraded{reason="majority"} 1.0',
-            'warning{code="no_majority",notifies="true",severity="critical",subject=""} 1.0',
             "majority_heard 0.0",
             "majority_round_seconds 0.025",
             "majority_events_behind 7.0",
