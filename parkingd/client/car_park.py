@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 from dataclasses import replace
 from datetime import datetime, timedelta
+from functools import partial
 from math import ceil
 from pathlib import Path
 from time import monotonic
@@ -66,6 +67,7 @@ from parkingd.client.answers import (
     answer_of,
 )
 from parkingd.client.connections import Connections, error_of, senseless
+from parkingd.client.control.choice import PROBE_S_MAX
 from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.checkup import doctor
 from parkingd.client.errors import Error, Refused
@@ -260,6 +262,8 @@ class Requests:
     @_request
     def export(self, *, log: bool = False) -> str:
         """The cars inside, or with ``log`` the replication log, as CSV."""
+        if log:
+            self._connections.require_name("export(log=True)")
         pages: list[str] = []
         self._perform(lambda ask: export(ask, pages.append, is_log=log))
         return "".join(pages)
@@ -650,6 +654,7 @@ class Requests:
     @_request
     def confirm_access(self) -> Change:
         """Accept the tokens and accounts of a restored backup."""
+        self._connections.require_name("confirm_access()")
         return self._ask(Change, "access_confirm")
 
     @_request
@@ -675,6 +680,7 @@ class Requests:
     def join(self, address: str) -> Join:
         """Make the node connect to a peer at ``HOST[:PORT]``. Use `wait` to wait for the
         connection, and `discover` to see why it failed."""
+        self._connections.require_name("join()")
         try:
             peer = peer_address(address)
         except UsageError as error:
@@ -685,12 +691,14 @@ class Requests:
     def invite(self, valid: timedelta = INVITATION_TIME) -> Invitation:
         """Create an invitation for a new machine. Its ``command("lane-2")`` is the command to run
         there. Keep it secret: it contains the cookie."""
+        self._connections.require_name("invite()")
         return self._ask(Invitation, "invite", valid_s=round(valid.total_seconds()))
 
     @_request
     def isolate(self, duration: timedelta = ISOLATION_TIME) -> Isolation:
         """Cut the node off from its peers for at most ten minutes, to try a partition. A duration
         of zero ends the isolation."""
+        self._connections.require_name("isolate()")
         return self._ask(Isolation, "isolate", duration_s=ceil(duration.total_seconds()))
 
     @_request
@@ -702,6 +710,7 @@ class Requests:
     def leave(self) -> Left:
         """Make the node hand over its gates, and stop its daemon. Returns when the daemon has
         released its files."""
+        self._connections.require_name("leave()")
         left = self._once(Left, "leave")
         self._connections.await_end()
         return left
@@ -709,6 +718,7 @@ class Requests:
     @_request
     def backup(self, path: str | Path) -> Backup:
         """Copy the node's database into a new file, while it runs."""
+        self._connections.require_name("backup()")
         file = Path(path).absolute()
         total_s = max(self._timeout_s, LONGER_TIMEOUTS_S["backup"])
         return answer_of(Backup, self._perform(lambda ask: save_backup(ask, file), total_s))
@@ -744,7 +754,12 @@ class Requests:
             wrong = conditions[wanted.index(None)]
             hint = f"use {CONDITION_FORMS}"
             raise Refused("usage", f"{wrong!r} is not a valid condition", hint)
-        return answer_of(Wait, self._send("wait", {"conditions": wanted}, timeout))
+        args, until_s = {"conditions": wanted}, monotonic() + timeout - self._waited_s
+        answer = self._send("wait", args, timeout)
+        if choice := self._connections.choice:
+            extend = partial(choice.await_equal, args=args, answer=answer)
+            answer = self._perform(extend, max(until_s - monotonic(), PROBE_S_MAX))
+        return answer_of(Wait, answer)
 
     # --- sending requests ------------------------------------------------------------------------
 
@@ -901,6 +916,8 @@ class CarPark(Requests):
     ) -> Events:
         """Follow new events, or those after the ``seq`` given as ``after``, until `close`. If the
         daemon stops, the iterator tries to reconnect for up to ``reconnect`` seconds."""
+        if after is not None:
+            self._connections.require_name("watch(after=...)")
         chosen = Selection(tuple(types), plate)
         return coming_events(
             self._connections, self._timeout_s, self._is_wanted, chosen, after, reconnect

@@ -21,6 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -84,7 +85,9 @@ PAUSE_S_MAX: Final = 0.5
 class Connections:
     """A pool of connections to one control socket."""
 
-    def __init__(self, socket: Path) -> None:
+    def __init__(self, socket: Path, choice: Choice | None = None) -> None:
+        self.choice = choice
+        """Set if the daemon was chosen among several."""
         self._socket = socket
         self._idle: list[ControlClient] = []
         self._lock = threading.Lock()
@@ -96,6 +99,13 @@ class Connections:
     def name(self) -> str:
         """The name of the daemon."""
         return self._socket.stem
+
+    def require_name(self, call: str) -> None:
+        """Raise NoAnswer if the program has left the choice among several nodes to `connect`."""
+        if self.choice:
+            names = ", ".join(it.name for it in self.choice.among)
+            reason = f"{call} concerns one node, and several run here: {names}"
+            raise NoAnswer("usage", reason, "choose one with connect(name=...)")
 
     def await_end(self) -> None:
         """After `leave`, wait up to a few seconds for the daemon's process to exit."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 
 from parkingd.client.answers import KnownPlate, PastCar
@@ -27,6 +28,8 @@ __all__ = [
     "connect_async",
 ]
 
+_log = logging.getLogger("parkingd.client")
+
 
 def connect(
     name: str | None = None,
@@ -39,7 +42,8 @@ def connect(
     """Connect to the car park through the local daemon with this name.
 
     The daemon is selected as in ``parkingd-ctl``: by these arguments, which match its flags, by the
-    ``PARKINGD_...`` variables, or as the only one running. ``timeout``: the timeout of each call in
+    ``PARKINGD_...`` variables, or as the only one running. Among several nodes of one car park it
+    takes the first that is ready, and logs its name. ``timeout``: the timeout of each call in
     seconds, 5 by default. Raises `NoAnswer` if there is no such daemon.
     """
     return CarPark(*_resolve(Target(name, cluster, runtime_dir, control), timeout))
@@ -62,10 +66,12 @@ def _resolve(given: Target, timeout: float | None) -> tuple[Connections, float]:
     environ = trimmed(os.environ)
     try:
         seconds = timeout_s(timeout, environ)
-        socket = find_socket(given, environ)
+        found = find_socket(given, environ, seconds)
     except LocalError as error:
         hint = error.hint.replace("--", "").replace("runtime-dir", "runtime_dir")  # Not flags here.
         raise NoAnswer("usage", str(error), hint) from None
-    if isinstance(socket, Trouble):
-        raise error_of(socket)
-    return Connections(socket), seconds
+    if isinstance(found, Trouble):
+        raise error_of(found)
+    if found.choice:
+        _log.warning("parkingd: %s; name= selects another", found.choice.text)
+    return Connections(found.socket, found.choice), seconds

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import select
 import selectors
 import socket
 import time
@@ -60,9 +59,11 @@ class Client:
         """Whether the client has closed its socket, even if some of its requests are unread."""
         if self.is_gone:
             return True
-        poll = select.poll()
-        poll.register(self.socket, select.POLLHUP)
-        return bool(poll.poll(0))
+        try:
+            self.socket.send(b"", NO_SIGNAL)
+        except OSError as error:
+            return not isinstance(error, BlockingIOError)
+        return False
 
 
 class Listener:

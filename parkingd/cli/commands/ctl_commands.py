@@ -284,6 +284,8 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
     is_reported = False
     while True:
         answer = session.call("wait", args)
+        if session.choice:
+            answer = session.choice.await_equal(session.call, args, answer)
         left_s = until_s - time.monotonic() - START_POLL_S
         if not isinstance(answer, Trouble) or answer.code != CODE_NO_DAEMON or left_s <= 0:
             return answer

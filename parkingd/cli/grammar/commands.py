@@ -559,16 +559,18 @@ GROUPS: Final = {
 
 COMMANDS: Final = {name: it for group in GROUPS.values() for name, it in group.items()}
 
-_ABOUT_ONE_NODE: Final = frozenset(
-    "access backup discover invite isolate join leave status version wait".split()  # noqa: SIM905
-)
+_ACTS_ON_ONE_NODE: Final = ("access", "backup", "invite", "isolate", "join", "leave")
+
+SHOWS_ONE_NODE: Final = ("discover", "doctor", "members", "replicas", "status", "version", "wait")
+"""The commands whose response differs from node to node, even if their records are equal."""
 
 
-def is_about_one_node(command: str, args: argparse.Namespace) -> bool:
-    """Whether it matters which node of a car park gets this command."""
+def needs_name(command: str, args: argparse.Namespace) -> bool:
+    """Whether the user must choose among several local nodes, because the command acts on one of
+    them, or reads its own log."""
     given = vars(args)
     reads_own_log = given.get("first") is not None or given.get("local") or given.get("log")
-    return command in _ABOUT_ONE_NODE or bool(reads_own_log)
+    return command in _ACTS_ON_ONE_NODE or bool(reads_own_log)
 
 
 def parser_of(command: str) -> FlagParser:

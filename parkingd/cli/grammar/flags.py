@@ -31,8 +31,8 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     group.add_argument(
         "--name",
         metavar="NODE",
-        help="the node to ask; default: the only one on this machine, or any of them if the command"
-        " is about their common car park (PARKINGD_NAME)",
+        help="the node to ask; default: the only one on this machine, or the first ready node of"
+        " the only car park here (PARKINGD_NAME)",
     )
     group.add_argument(
         "--cluster",

@@ -7,7 +7,6 @@ an error is one JSON object. Each error code maps to one exit status.
 from __future__ import annotations
 
 import re
-import select
 import shlex
 import shutil
 import sys
@@ -18,11 +17,12 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, TextIO
 
-from parkingd.cli.grammar.commands import COMMANDS, is_about_one_node
+from parkingd.cli.grammar.commands import COMMANDS, SHOWS_ONE_NODE, needs_name
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.error_text import by_remedy, message, shortened, wrapped
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, in_colour
+from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -33,7 +33,7 @@ from parkingd.client.control.client import (
     Trouble,
     timed_out,
 )
-from parkingd.client.control.target import Target, any_of_one_lot, find_socket, names_one_daemon
+from parkingd.client.control.target import Target, find_socket, names_one_daemon
 from parkingd.client.operations.conventions import (
     LONGER_TIMEOUTS_S,
     SAID,
@@ -49,7 +49,7 @@ from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.secrets.masking import masked
-from parkingd.system.rundir import Daemon
+from parkingd.system.polling import has_hung_up
 from parkingd.system.service import RESTART, for_service
 
 EXIT_DONE: Final = 0
@@ -147,6 +147,8 @@ class Session:
         self._unreachable: Trouble | None = None
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
+        self.choice: Choice | None = None
+        """Set if the connected daemon was chosen among several."""
         self.names_one_daemon = names_one_daemon(self._target(), environ)
         """Whether the user has asked for one particular daemon."""
         self.request_id: bytes | None = None
@@ -159,7 +161,7 @@ class Session:
         if self._unreachable:
             return self._unreachable
         if self._client is None:
-            socket = self.socket or find_socket(self._target(), self._environ, self._choose)
+            socket = self.socket or self._find_socket()
             if isinstance(socket, Trouble):
                 return socket
             self.socket = socket
@@ -178,12 +180,18 @@ class Session:
                 self._unreachable = answer
         self._until_s = None  # Reading a file does not count against the timeout.
 
-    def _choose(self, daemons: list[Daemon]) -> Daemon | None:
-        if is_about_one_node(self._command, self.args):
-            return None
-        if chosen := any_of_one_lot(daemons, self.timeout_s / 2):
-            self.args.name = chosen.name  # For `with_target`.
-        return chosen
+    def _find_socket(self) -> Path | Trouble:
+        may_choose = not needs_name(self._command, self.args)
+        found = find_socket(self._target(), self._environ, self.timeout_s, may_choose=may_choose)
+        if isinstance(found, Trouble):
+            return found
+        if choice := found.choice:
+            self.choice = choice
+            self.args.name = choice.daemon.name  # For `with_target`.
+            names_node = self.wants_json or self._command == "top"
+            if (choice.isolated or self._command in SHOWS_ONE_NODE) and not names_node:
+                self.note("node_chosen", choice.text, "--name selects another")
+        return found.socket
 
     def close(self) -> None:
         """Close the connection, if there is one; the next `connect` opens a new one."""
@@ -306,9 +314,7 @@ class Session:
             number = self.out.fileno()
         except OSError:
             return True  # Standard output is not a file.
-        poll = select.poll()
-        poll.register(number, 0)
-        return not any(found & (select.POLLERR | select.POLLHUP) for _, found in poll.poll(0))
+        return not has_hung_up(number)
 
     def resume_hint(self, seq: int) -> str:
         """The hint on how to resume `watch` at this sequence number."""

@@ -9,7 +9,7 @@ from typing import Final
 
 from parkingd.cli.top.reading import read
 from parkingd.client.answers import Status
-from parkingd.client.control.target import status_of
+from parkingd.client.control.choice import status_of
 from parkingd.system.rundir import Daemon, find_daemons
 
 STATUS_WAIT_S: Final = 1.0

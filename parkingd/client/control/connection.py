@@ -14,8 +14,6 @@ handshake.
 
 from __future__ import annotations
 
-import math
-import select
 import socket
 import time
 from collections.abc import Callable
@@ -24,6 +22,7 @@ from typing import Final
 
 from parkingd.errors import WireError
 from parkingd.formats.control.zmtp import CLIENT_HELLO, ZmtpSession, message
+from parkingd.system.polling import wait_for_io
 
 READ_BYTES: Final = 65_536
 """Bytes per read. At twice this size, the allocator would make a system call for each buffer."""
@@ -50,7 +49,6 @@ class Connection:
         self._path = path
         self._parser = ZmtpSession(is_client=True)
         self._socket: socket.socket | None = None
-        self._poll = select.poll()
         self._unsent = bytearray()
         self._is_stalled = False
         """The daemon did not read `_unsent` within `SEND_WAIT_S`."""
@@ -106,8 +104,7 @@ class Connection:
             self._reconnect(wait_s)
             return False
         is_writing = bool(self._unsent) and self.is_established
-        self._poll.modify(self._socket, select.POLLIN | (select.POLLOUT if is_writing else 0))
-        if not self._poll.poll(math.ceil(max(0, wait_s) * 1_000)):
+        if not wait_for_io(self._socket.fileno(), wait_s, is_writing=is_writing):
             return False
         has_read = self._read(self._socket)
         if self._unsent and may_write():
@@ -131,7 +128,6 @@ class Connection:
             made.close()
             return
         self._socket, self._parser = made, ZmtpSession(is_client=True)
-        self._poll.register(made)
 
     def _reconnect(self, wait_s: float) -> None:
         pause_s = self._connect_s - time.monotonic()
@@ -169,6 +165,5 @@ class Connection:
 
     def _close_socket(self) -> None:
         if self._socket is not None:
-            self._poll.unregister(self._socket)
             self._socket.close()
             self._socket = None

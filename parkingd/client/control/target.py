@@ -1,26 +1,24 @@
 """Selects the daemon that a command line or a program addresses.
 
 The order of precedence is ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PARKINGD_NAME``, then
-the only running daemon, or for some commands any daemon of the only car park. A daemon is running
+the only running daemon, or else one daemon of the only car park (`choice`). A daemon is running
 if the lock file beside its control socket is held. The search covers the given runtime directory,
 or else all those of this user and of the system.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from contextlib import closing
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
+from parkingd.client.control.choice import Choice, choose
 from parkingd.client.control.client import (
     CODE_NO_DAEMON,
     CODE_NOT_PERMITTED,
-    ControlClient,
     Trouble,
 )
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document
 from parkingd.system.rundir import (
     SYSTEM_DIR,
     Daemon,
@@ -32,9 +30,6 @@ from parkingd.system.rundir import (
 )
 from parkingd.system.service import has_service
 
-PROBE_S_MAX: Final = 1.0
-"""One of several daemons is passed over if it does not report its status within this time."""
-
 
 class Target(NamedTuple):
     """The options that select a daemon; None: not given."""
@@ -45,17 +40,23 @@ class Target(NamedTuple):
     control: str | None = None
 
 
+class Found(NamedTuple):
+    """The daemon that a client addresses."""
+
+    socket: Path
+    choice: Choice | None = None
+    """Set if the daemon is one of several, and the client has named none."""
+
+
 def find_socket(
-    given: Target,
-    environ: Mapping[str, str],
-    choose: Callable[[list[Daemon]], Daemon | None] = lambda _: None,
-) -> Path | Trouble:
-    """The control socket of the chosen daemon, or why there is none. Raises UsageError and
-    ConfigError. ``choose`` may select one of several daemons if no name is given."""
+    given: Target, environ: Mapping[str, str], timeout_s: float, *, may_choose: bool = True
+) -> Found | Trouble:
+    """The control socket of the daemon, or why there is none. Choosing among several takes at
+    most half of ``timeout_s``. Raises UsageError and ConfigError."""
     if given.control:
-        return _control_path(given.control)
+        return Found(_control_path(given.control))
     if not given.name and environ.get("PARKINGD_CONTROL"):
-        return _control_path(environ["PARKINGD_CONTROL"])
+        return Found(_control_path(environ["PARKINGD_CONTROL"]))
     name = given.name or environ.get("PARKINGD_NAME") or None
     cluster = given.cluster or environ.get("PARKINGD_CLUSTER") or None
     directories = places(given.runtime_dir, environ)
@@ -65,10 +66,10 @@ def find_socket(
     running = find_daemons(directories, cluster)
     matching = [daemon for daemon in running if name is None or daemon.name == name]
     if len(matching) == 1:
-        return matching[0].socket
+        return Found(matching[0].socket)
     if matching:
-        if name is None and (chosen := choose(matching)):
-            return chosen.socket
+        if name is None and may_choose and (choice := choose(matching, timeout_s / 2)):
+            return Found(choice.daemon.socket, choice)
         listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in matching)
         what = "daemons run here" if name is None else f"daemons named {name} run here"
         raise UsageError(f"{len(matching)} {what}:\n{listed}", _disambiguation_hint(matching))
@@ -83,30 +84,6 @@ def find_socket(
             "run this with sudo" if hidden == SYSTEM_DIR else "run this as the daemon's user",
         )
     return _no_daemon(who, name, cluster, running, directories)
-
-
-def any_of_one_lot(daemons: list[Daemon], timeout_s: float) -> Daemon | None:
-    """Choose one of several daemons: the first that is ready, or else the first that responds.
-    Returns None if they may belong to different lots. A daemon that reports no lot is assumed to
-    share the lot of the others in its directory, because they discover each other there."""
-    probe_s = min(PROBE_S_MAX, timeout_s / len(daemons))
-    statuses = {it: status for it in daemons if (status := status_of(it, probe_s)) is not None}
-    lots = {it: status["lot"]["lot"] for it, status in statuses.items() if status["lot"]}
-    known_lots = {(it.cluster, lot) for it, lot in lots.items()}
-    folders_without_lot = {it.socket.parent for it in daemons} - {it.socket.parent for it in lots}
-    if len(known_lots) + len(folders_without_lot) > 1:
-        return None
-    return max(statuses, key=lambda it: statuses[it]["ready"], default=None)
-
-
-def status_of(daemon: Daemon, timeout_s: float) -> Document | None:
-    """The status of this daemon; None if it does not report one in time."""
-    client = ControlClient.connect(daemon.socket, timeout_s)
-    if isinstance(client, Trouble):
-        return None
-    with closing(client):
-        status = client.call("status", {})
-    return None if isinstance(status, Trouble) else status
 
 
 def names_one_daemon(given: Target, environ: Mapping[str, str]) -> bool:

@@ -18,6 +18,7 @@ import filecmp
 import logging
 import os
 import shutil
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -207,7 +208,7 @@ def _transfer(source: Path, path: Path) -> None:
             shutil.copyfileobj(original, copy)
             copy.flush()
             os.fsync(copy.fileno())
-            if hasattr(os, "posix_fadvise"):
+            if sys.platform == "linux":
                 os.posix_fadvise(copy.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         if not filecmp.cmp(source, partial, shallow=False):
             raise StorageError("the copy differs from what was written")
