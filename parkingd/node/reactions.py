@@ -94,6 +94,8 @@ class Reactions(PeeringListener, ReplicationListener, SnapshotListener):
             parts.peering.send_hello(member.address, now)
             if member.lot == shared.lot:
                 parts.replication.pull_soon(member)
+            if before is DEAD and member.lost_ms:
+                parts.device_contacts.quality.excuse_unmatched(member.lost_ms, now)
         else:
             # Only some nodes may have this member's last events, so pull from two peers.
             peers = shared.peers_in_lot()

@@ -39,7 +39,7 @@ def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
         return bool(state.stays.visible(car.key))
     counted = state.count.counted(car.key)
     if state.metadata.policy != FORGIVING:
-        return bool(counted) and likely_exit(state.stays.requests, counted) is None
+        return bool(counted) and likely_exit(state.stays, counted) is None
     return any(
         stay[GATE] != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
         for stay in counted
@@ -56,9 +56,7 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
     state, stays = shared.replica.state, shared.replica.state.stays
     if not (inside := stays.visible(car.key)):
         return ()
-    misread_exit = (
-        None if state.metadata.policy == FORGIVING else likely_exit(stays.requests, inside)
-    )
+    misread_exit = None if state.metadata.policy == FORGIVING else likely_exit(stays, inside)
     if misread_exit is None:
         hand_counts.note_already_left(shared, inside, now)
         return (WARNING_MISSED_EXIT,)  # The entry replaces the stay.
@@ -75,7 +73,7 @@ def end_earlier_stay(shared: NodeContext, car: PendingEnter, now: Now) -> tuple[
 def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
     """The hint for an `already_inside` denial: the command that an operator can run."""
     inside = state.stays.visible(plate)
-    misread_exit = likely_exit(state.stays.requests, inside) if inside else None
+    misread_exit = likely_exit(state.stays, inside) if inside else None
     if misread_exit is not None:
         _, effect = misread_exit
         if not is_unreadable(effect[EFFECT_PLATE]):

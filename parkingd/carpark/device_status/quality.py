@@ -36,7 +36,7 @@ camera gets one."""
 class _Camera:
     hours: defaultdict[int, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
     recent: dict[bytes, tuple[int, set[str]]] = field(default_factory=dict)
-    """Car -> its hour, and the fields of `Quality` in which it counts."""
+    """Car -> when it was first read, and the fields of `Quality` that count it."""
     is_worse: dict[str, bool] = field(default_factory=dict)
     """Fault -> whether it has become frequent. A fault has no entry until it has been rare once."""
 
@@ -47,13 +47,13 @@ class _Camera:
         A car that is read several times counts once, and only in the counters that apply to every
         reading. For example, it does not count as unreadable if one reading had a plate.
         """
-        hour = now.mono_ms // HOUR_MS
+        read_ms = now.mono_ms
         if car in self.recent:
-            hour, earlier = self.recent[car]
-            self.hours[hour].subtract(earlier)
+            read_ms, earlier = self.recent[car]
+            self.hours[read_ms // HOUR_MS].subtract(earlier)
             counters = counters & earlier
-        self.recent[car] = hour, counters
-        self.hours[hour].update(counters)
+        self.recent[car] = read_ms, counters
+        self.hours[read_ms // HOUR_MS].update(counters)
         if len(self.hours) > HOURS + 1:
             del self.hours[min(self.hours)]
         if len(self.recent) > RECENT:
@@ -91,6 +91,15 @@ class ReadingQuality:
             return
         camera.count(seen.car.id, _counters_of(seen), now)
         camera.judge()
+
+    def excuse_unmatched(self, since_ms: int, now: Now) -> None:
+        """A partition that began at this monotonic time has healed. The recent exits since then no
+        longer count as unmatched, because their entries may have been on the other side."""
+        for camera in self._cameras.values():
+            for car, (read_ms, counters) in list(camera.recent.items()):
+                if read_ms >= since_ms and UNMATCHED in counters:
+                    camera.count(car, counters - {UNMATCHED}, now)
+            camera.judge()
 
     def of(self, name: str, now: Now) -> Quality:
         """The counts of this camera in the current hour and the 24 before it."""

@@ -18,6 +18,7 @@ from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, r
 from parkingd.carpark.readings.car_events.legs import mint_correction
 from parkingd.carpark.readings.car_events.plate_keys import key_of
 from parkingd.carpark.readings.imports import NOT_A_PLATE
+from parkingd.core.cars.late_matches import late_matches
 from parkingd.core.cars.stays import (
     VERB_CORRECT,
     VERB_ENTER,
@@ -186,7 +187,8 @@ class CarRepairs:
             shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
             hint = "`parkingd-ctl unmatched` lists the unmatched exits"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
-        request, (time, _, left_as, *_) = unmatched
+        request, exit_effect = unmatched
+        time, _, left_as, *_ = exit_effect
         effect = stays.request_effect(settling_request(request))
         if effect is not None:
             settled_as = effect[EFFECT_PLATE]
@@ -194,6 +196,9 @@ class CarRepairs:
                 reason = f"that exit is already settled: its car was recorded as {settled_as}"
                 return Failure(ErrorCode.EXIT_SETTLED, reason)
             return Change((), (), (WARNING_REPEATED,), f"{plate} was removed: it left as {left_as}")
+        if late_matches(stays, [exit_effect]):
+            reason = f"that exit is already settled: the entry of {left_as} has arrived since"
+            return Failure(ErrorCode.EXIT_SETTLED, reason)
         inside = [s for s in stays.visible(plate) if may_have_been(s, time)]
         if not inside:
             return not_inside(plate)

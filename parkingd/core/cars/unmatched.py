@@ -4,7 +4,8 @@ These exits have no storage of their own. Each is remembered as a request effect
 the disk of every replica, and in snapshots. So the list survives restarts, and is equal on nodes
 that have the same events. An unmatched exit is *settled* by a removal whose request id is derived
 from that of the exit. Every node that has both events thus knows that the exit is settled, and a
-second removal for the same exit counts as a retry.
+second removal for the same exit counts as a retry. An exit whose entry has arrived later needs no
+settling: see `late_matches`.
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from collections.abc import Mapping
 from hashlib import blake2b
 from typing import Final
 
-from parkingd.core.cars.stays import VERB_EXIT, stay_since_ms
+from parkingd.core.cars.late_matches import late_matches
+from parkingd.core.cars.stays import VERB_EXIT, Stays, stay_since_ms
 from parkingd.core.events.erased import is_erased
 from parkingd.core.events.kinds import MATCHED_NONE
 from parkingd.core.events.records import (
@@ -30,7 +32,7 @@ from parkingd.core.events.records import (
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.core.time.ids import HYBRID_MAX, REQUEST_ID_BYTES, Dot, HybridTime
+from parkingd.core.time.ids import REQUEST_ID_BYTES, Dot, HybridTime
 
 UNREAD_COST: Final = 1_000
 """The distance given to an unreadable plate, so that it ranks after all plates that are alike."""
@@ -59,13 +61,12 @@ def is_explained(requests: Mapping[bytes, RequestEffect], request: bytes) -> boo
     return settling_request(request) in requests or explaining_request(request) in requests
 
 
-def unmatched_exits(
-    requests: Mapping[bytes, RequestEffect], after: HybridTime
-) -> list[RequestEffect]:
+def unmatched_exits(stays: Stays, after: HybridTime) -> list[RequestEffect]:
     """The unmatched exits later than ``after`` that are not settled, the latest first.
 
     Scans every remembered request: 5 ms for 100,000.
     """
+    requests = stays.requests
     found = [
         effect
         for request, effect in requests.items()
@@ -75,34 +76,34 @@ def unmatched_exits(
         and not is_erased(effect[EFFECT_PLATE])
         and settling_request(request) not in requests
     ]
+    matched = late_matches(stays, found)
+    found = [it for it in found if it not in matched]
     return sorted(found, key=lambda effect: (-effect[EFFECT_TIME], effect_dot(effect)))
 
 
-def likely_exit(
-    requests: Mapping[bytes, RequestEffect],
-    stays: tuple[Stay, ...],
-    before: HybridTime = HYBRID_MAX,
-) -> tuple[bytes, RequestEffect] | None:
+def likely_exit(stays: Stays, inside: tuple[Stay, ...]) -> tuple[bytes, RequestEffect] | None:
     """The request id and effect of the exit by which this car most likely left unrecognised.
 
-    ``stays`` all have the car's plate. The most alike plate wins, then an unreadable plate. Among
-    equals, the latest exit wins.
+    The stays ``inside`` all have the car's plate. The most alike plate wins, then an
+    unreadable plate. Among equals, the latest exit wins.
     """
-    found: list[tuple[int, HybridTime, tuple[bytes, RequestEffect]]] = []
+    requests = stays.requests
+    found: list[tuple[int, HybridTime, bytes, RequestEffect]] = []
     for request, effect in requests.items():
-        if effect[EFFECT_VERB] != VERB_EXIT or effect[EFFECT_TIME] >= before:
+        if effect[EFFECT_VERB] != VERB_EXIT:
             continue
         if is_unreadable(effect[EFFECT_PLATE]):
             cost: int | None = UNREAD_COST
         elif effect[EFFECT_MATCHED] == MATCHED_NONE:
-            cost = plate_distance(stays[0][PLATE], effect[EFFECT_PLATE])
+            cost = plate_distance(inside[0][PLATE], effect[EFFECT_PLATE])
         else:
             continue
         is_open = not is_explained(requests, request)
-        if cost and is_open and all(may_have_been(stay, effect[EFFECT_TIME]) for stay in stays):
-            found.append((cost, -effect[EFFECT_TIME], (request, effect)))
-    _, _, best = min(found, default=(0, 0, None))
-    return best
+        if cost and is_open and all(may_have_been(stay, effect[EFFECT_TIME]) for stay in inside):
+            found.append((cost, -effect[EFFECT_TIME], request, effect))
+    readable = (it for _, _, _, it in found if not is_unreadable(it[EFFECT_PLATE]))
+    matched = late_matches(stays, readable)
+    return next(((id_, it) for _, _, id_, it in sorted(found) if it not in matched), None)
 
 
 def find_unmatched(

@@ -77,7 +77,9 @@ def _drift(state: LotState, has_cameras: bool) -> Iterator[NodeWarning]:
     cars = max(CARS_MIN, min(OLDEST_MIN, int(DRIFT_SHARE * state.metadata.spaces)))
     if state.metadata.setting_event(COUNT) or min(state.inside, state.stays.visible_count) < cars:
         return
-    has_unmatched = state.stays.unmatched_count >= cars
+    # An entry that arrives after its exit remains as a hidden stay.
+    late_entries = state.stays.stay_count - state.stays.visible_count
+    has_unmatched = state.stays.unmatched_count - late_entries >= cars
     if has_unmatched or has_cameras:
         age = state.count.now - from_ms(stay_since_ms(state.stays.oldest(cars)[-1]))
         age_max = DAY if has_unmatched else 3 * DAY

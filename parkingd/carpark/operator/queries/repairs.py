@@ -59,7 +59,7 @@ class Repairs:
         of this dot."""
         state = self._shared.replica.state
         after = from_ms(max(0, physical_ms(state.clock.last) - REQUEST_MEMORY_MS))
-        exits = unmatched_exits(state.stays.requests, after)
+        exits = unmatched_exits(state.stays, after)
         if dot is not None:
             exits = [effect for effect in exits if effect_dot(effect) == dot]
         warnings: tuple[str, ...] = ()

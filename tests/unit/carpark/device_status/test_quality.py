@@ -66,3 +66,19 @@ def test_many_unmatched_exits_are_a_warning() -> None:
 def test_a_lane_that_has_never_read_well_is_no_warning() -> None:
     site = Site()
     assert drive(site, IN, [UNREAD] * 25) == drive(site, OUT, PLATES[:25]) == "ok"
+
+
+@pytest.mark.slow
+def test_exits_of_cars_from_the_other_side_of_a_partition_leave_no_warning() -> None:
+    site = Site(names="ab")
+    drive(site, IN, PLATES[:10])
+    drive(site, OUT, PLATES[:10])
+    site.stage.partition("a")
+    other_side = site.boxes.pop()
+    for plate in PLATES[10:30]:
+        other_side.track(plate)
+    assert drive(site, OUT, PLATES[10:30]) == "reads_badly"
+    site.stage.heal()
+    site.stage.pass_ms(5_000)
+    assert "camera_unmatched" not in faults(site.box)
+    assert site.camera(OUT).unmatched_share == 0

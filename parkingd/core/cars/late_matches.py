@@ -1,0 +1,111 @@
+"""Finds the exits that were recorded as unmatched, and whose entries have arrived since.
+
+An exit stores whether its node knew a stay of the plate. In a partition, the entry may be on the
+other side. After the merge, that stay belongs to the first exit of its plate that follows it,
+unless a removal came first, or another exit has matched it.
+
+Nothing is stored for this. The stay is either still in the table, hidden by the exit's tombstone,
+or a later tombstone names its request, whose effect has the time of the entry.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+
+from parkingd.core.cars.stays import VERB_ENTER, VERB_EXIT, VERB_IMPORT, VERB_TRACK, Stays
+from parkingd.core.events.records import (
+    CAUSES,
+    EFFECT_PLATE,
+    EFFECT_TIME,
+    EFFECT_VERB,
+    TIME,
+    RequestEffect,
+    is_of_removal,
+    marked_at,
+)
+from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.ids import HYBRID_MAX, HybridTime, ReplicaId
+
+SAME_EXIT: Final = from_ms(10_000)
+"""Two nodes that record an exit of one plate at one gate within this time have seen the same car,
+because the camera reaches both sides of the partition."""
+
+
+class _Exit(NamedTuple):
+    time: HybridTime
+    origin: ReplicaId
+    gate: int
+    since_ms: int | None
+    """When the stay began that it matched; None if it matched none."""
+
+
+def late_matches(stays: Stays, unmatched: Iterable[RequestEffect]) -> set[RequestEffect]:
+    """Those of these unmatched exits that have a stay after all. If any of their plates has had a
+    stay, this scans the remembered requests once."""
+    effects = list(unmatched)
+    spans = {plate: list(_spans(stays, plate)) for plate in {it[EFFECT_PLATE] for it in effects}}
+    exits = _exits_of(stays, [plate for plate in spans if spans[plate]])
+    with_stay = {
+        plate: _with_stay(sorted(exits[plate], key=_time), spans[plate]) for plate in exits
+    }
+    return {
+        effect
+        for effect in effects
+        if any(_is_same(_exit_of(effect), it) for it in with_stay.get(effect[EFFECT_PLATE], ()))
+    }
+
+
+def _spans(stays: Stays, plate: str) -> Iterator[tuple[HybridTime, HybridTime]]:
+    """When each known stay of this plate began, and when an event first named it as ended."""
+    for stay in stays.open_after(stays.stays_of(plate), 0):
+        yield stay[TIME], HYBRID_MAX
+    latest_first = sorted(stays.marks_of(plate), key=marked_at, reverse=True)
+    ends = {request: marked_at(it) for it in latest_first for request in it[CAUSES]}
+    for request, end in ends.items():
+        effect = stays.request_effect(request)
+        if effect is not None and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT):
+            yield effect[EFFECT_TIME], end
+
+
+def _exits_of(stays: Stays, plates: list[str]) -> dict[str, set[_Exit]]:
+    """The exits of these plates. An old exit has only its tombstone, and one that a later exit has
+    replaced has only its request effect."""
+    exits: dict[str, set[_Exit]] = {plate: set() for plate in plates}
+    for plate in plates:
+        for tombstone in stays.marks_of(plate):
+            if not is_of_removal(tombstone):
+                _, origin, time, _, gate, _, _, _, since_ms = tombstone
+                exits[plate].add(_Exit(time, origin, gate, since_ms))
+    if exits:
+        for effect in stays.requests.values():
+            if effect[EFFECT_VERB] == VERB_EXIT and effect[EFFECT_PLATE] in exits:
+                exits[effect[EFFECT_PLATE]].add(_exit_of(effect))
+    return exits
+
+
+def _with_stay(exits: list[_Exit], spans: list[tuple[HybridTime, HybridTime]]) -> list[_Exit]:
+    """Those of one plate's exits, given in time order, that have ended a stay."""
+    found = [it for it in exits if it.since_ms is not None]
+    matched_ms = {it.since_ms for it in found}
+    for start, end in spans:
+        first = bisect_left(exits, start, key=_time)
+        if first < len(exits) and exits[first].time < end and physical_ms(start) not in matched_ms:
+            found.append(exits[first])
+    return found
+
+
+def _is_same(one: _Exit, other: _Exit) -> bool:
+    if one.origin == other.origin:
+        return one == other
+    return one.gate == other.gate and abs(one.time - other.time) <= SAME_EXIT
+
+
+def _exit_of(effect: RequestEffect) -> _Exit:
+    time, _, _, origin, _, gate, _, since_ms = effect
+    return _Exit(time, origin, gate, since_ms)
+
+
+def _time(exit_: _Exit) -> HybridTime:
+    return exit_.time
