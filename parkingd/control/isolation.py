@@ -1,7 +1,7 @@
 """Serves the verb `isolate`: cuts the transport off for a time, and reports that.
 
-The node is not told, so it behaves as in any other partition. The daemon reports the isolation: it
-gives the node the journal lines to write, and adds the remaining time to the node's status.
+The protocol is not told, so it behaves as in any other partition. The daemon gives the node notices
+for its journal and its warnings, and adds the remaining time to the node's status.
 """
 
 from __future__ import annotations

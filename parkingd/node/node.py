@@ -701,6 +701,7 @@ class Node:
             case MachineWarnings(kinds=kinds, warnings=warnings):
                 shared.replace_warnings(kinds, warnings)
             case MachineNotice(notice=notice):
+                self.machines.on_notice(notice, now)
                 shared.journal.note_warning("notice", notice, now)
                 shared.outbox.notice(Level.INFO, notice.kind.code, reason=notice.text)
             case ClockSet():

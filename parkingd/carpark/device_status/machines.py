@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Mapping
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 from parkingd.carpark.device_status.endpoints import MACHINE_SLOT
 from parkingd.carpark.device_status.exchange import ReportExchange
@@ -18,7 +18,7 @@ from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.facts import ApiPort, KeepalivedAsked, MachineChecked, PortsProbed
-from parkingd.protocol.api.node_warnings import Severity, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
@@ -32,6 +32,8 @@ HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
 
 ASKED_MS: Final = 10_000
 """keepalived asks each second. After this long without a request, it counts as stopped."""
+AFTER_ISOLATION_MS: Final = 60_000
+"""How long after the end of `isolate` a node reports it. That outlasts the penalty for flapping."""
 PROBES_FAILED_MIN: Final = 3
 """A port is blocked after this many failed probes in a row."""
 
@@ -61,6 +63,8 @@ class Machine(NamedTuple):
     api: ApiPort | None
     probes: Mapping[str, bool]
     """Node -> whether its port answers this one. An uncertain result is absent."""
+    was_isolated: bool = False
+    """Whether `isolate` cuts the node off, or did so within `AFTER_ISOLATION_MS`."""
 
     def to_wire(self) -> DeviceState:
         """The report in the fields of a device's state."""
@@ -77,6 +81,7 @@ class Machine(NamedTuple):
             needs_action=self.has_handicap,
             interval_ms=api.port,
             is_direct=api.has_tls,
+            is_offline=self.was_isolated,
             message=probes[:DEVICE_MESSAGE_BYTES_MAX],
         )
 
@@ -96,6 +101,7 @@ class Machine(NamedTuple):
             managed_address=state.target,
             has_handicap=state.needs_action,
             api=api if 0 < api.port < 2**16 else None,
+            was_isolated=state.is_offline,
             probes={node: result == "1" for node, _, result in probes if result},
         )
 
@@ -106,6 +112,8 @@ class Machines:
     def __init__(self, shared: NodeContext, exchange: ReportExchange, faults: OpenFaults) -> None:
         self._shared, self._exchange, self._faults = shared, exchange, faults
         self._asked, self._asked_until_ms = _NO_KEEPALIVED, 0
+        self._isolation_until_ms = 0
+        """Until when this node reports `Machine.was_isolated`."""
         self.checked: MachineChecked | None = None
         """The latest check of this machine."""
         self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
@@ -134,10 +142,22 @@ class Machines:
                     if node in answers and machine.is_ready
                 }
             case MachineChecked():
-                self._exchange.put_if_changed(MACHINE_SLOT, self._own_report(fact, asked), now)
+                self._exchange.put_if_changed(MACHINE_SLOT, self._own_report(fact, asked, now), now)
                 self.checked = fact
 
-    def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked) -> Machine:
+    def on_notice(self, notice: NodeWarning, now: Now) -> None:
+        """Note the start or end of `isolate`, if the daemon's notice is about that."""
+        if notice.kind in (WarningKind.ISOLATION_STARTED, WarningKind.ISOLATION_ENDED):
+            remaining_ms = 1_000 * cast("int", notice.values.get("duration_s", 0))
+            self._isolation_until_ms = now.mono_ms + remaining_ms + AFTER_ISOLATION_MS
+
+    def was_isolated_from(self, node: str, now: Now) -> bool:
+        """Whether `isolate` has lately been used on this node or on that one. The other node can
+        report that only when it is back."""
+        report = self.running().get(node)
+        return now.mono_ms < self._isolation_until_ms or bool(report and report.was_isolated)
+
+    def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked, now: Now) -> Machine:
         problem = asked.problem if checked.has_link else "it has no link to that network"
         if asked.address not in ("", self.address):
             problem = f"its keepalived has the address {asked.address}"
@@ -156,6 +176,7 @@ class Machines:
             managed_address=asked.address,
             has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings),
             api=checked.api,
+            was_isolated=now.mono_ms < self._isolation_until_ms,
             probes={
                 node: failures == 0
                 for node, failures in self._failures.items()

@@ -3,7 +3,7 @@
 A loose cable causes outages that are each too short for a notification, so they are counted over an
 hour. To the machine with that cable, all others seem to fail. If it can tell that it was the one
 cut off, it counts the outage against itself. Between the nodes of one machine there is no cable, so
-their outages are not counted.
+their outages are not counted. Nor are those that `isolate` has caused.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.carpark.device_status.endpoints import Endpoints
-from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.machines import AFTER_ISOLATION_MS, Machines
 from parkingd.core.lot.devices import NO_DEVICES
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS, decommission_key
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.node_warnings import LOCAL, NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import ISOLATION, LOCAL, NodeWarning, WarningKind
 from parkingd.protocol.cluster.membership.attendance import Attendance
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
@@ -57,9 +57,9 @@ class MemberWarnings:
         as repaired only when that member runs again."""
         self._count_outages(now)
         for warning in (*self._missing(now), *self._flapping(now)):
-            yield self._located(warning)._replace(witnesses=(str(warning.values["name"]),))
+            yield self._with_cause(warning, now)._replace(witnesses=(str(warning.values["name"]),))
         for name in self._detector.unconfirmed_suspects(now):
-            yield self._located(WarningKind.ONE_WAY_LINK.of(name=name))
+            yield self._with_cause(WarningKind.ONE_WAY_LINK.of(name=name), now)
         for member in self._shared.members.alive():
             if member.is_disk_failing:
                 yield WarningKind.MEMBER_DISK_FAILING.of(name=member.name)
@@ -68,11 +68,13 @@ class MemberWarnings:
         if self._is_last_machine(now):
             yield WarningKind.LAST_MACHINE.of(name=self._shared.settings.name)
 
-    def _located(self, warning: NodeWarning) -> NodeWarning:
-        """The warning, with the cause `LOCAL` if its member runs on this machine."""
+    def _with_cause(self, warning: NodeWarning, now: Now) -> NodeWarning:
+        """The warning, with a cause if that rules out the hardware."""
         name = str(warning.values["name"])
         if name != self._shared.settings.name and self._machines.is_local(name):
             return warning._replace(values=warning.values | {"cause": LOCAL})
+        if self._machines.was_isolated_from(name, now):
+            return warning._replace(values=warning.values | {"cause": ISOLATION})
         return warning
 
     def _missing(self, now: Now) -> Iterator[NodeWarning]:
@@ -117,8 +119,13 @@ class MemberWarnings:
                     name = self._shared.settings.name if self._was_cut_off else member.name
                     length_ms_min = OUTAGE_MS_MIN
                 is_long = now.mono_ms - heard_ms >= length_ms_min
-                if is_long and not self._machines.is_local(member.name):
+                is_deliberate = self._machines.was_isolated_from(member.name, now)
+                if is_long and not is_deliberate and not self._machines.is_local(member.name):
                     self._note_outage(name, heard_ms, now)
+        for name, ends_ms in self._outages_ms.items():
+            is_recent = ends_ms and now.mono_ms - ends_ms[-1] < AFTER_ISOLATION_MS
+            if is_recent and self._machines.was_isolated_from(name, now):
+                ends_ms.pop()  # The member's report arrived after its return.
         alive_ms = [now.mono_ms - it.alive_since_ms for it in members.alive()]
         if self._dead and not alive_ms:
             self._was_cut_off |= len(self._dead) > 1 or self.is_cut_off()

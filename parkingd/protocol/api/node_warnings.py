@@ -143,8 +143,8 @@ class WarningKind(Enum):
         "the port for cameras on {name} answers again")
     ISOLATED = (_QUIET, "members",
         "this node is isolated: it cannot reach {names}",
-        "If the others run, check the network of this machine. `parkingd-ctl discover` shows the "
-        "connection attempts.",
+        "If the others run on other machines, check the network of this one. `parkingd-ctl "
+        "discover` shows the connection attempts.",
         "A member is reached, or all missing members are forgotten.")
     NO_PEER_FOUND = (_WARNING, "members",
         "no node responds at the addresses given with --peer or --srv",
@@ -533,6 +533,13 @@ so sends no all-clear. A warning needs this witness if 0.5.0 cannot see its faul
 LOCAL: Final = "local"
 """The value ``cause`` of a warning about a member that runs on this node's machine."""
 
+ISOLATION: Final = "isolation"
+"""The value ``cause`` of a warning about a member that `isolate` has cut off from this node."""
+
+_ISOLATION_REMEDY: Final = (
+    "`isolate` has cut this connection. Look again a minute after the isolation has ended."
+)
+
 _LOCAL_REMEDIES: Final = {
     WarningKind.MEMBER_MISSING: "This machine hosts {name}. Start it again, or wait for the "
     "end of its `isolate`.",
@@ -596,8 +603,11 @@ class NodeWarning(NamedTuple):
     @property
     def remedy(self) -> str:
         """What an operator should do, as plain text."""
-        is_local = self.values.get("cause") == LOCAL
-        template = _LOCAL_REMEDIES[self.kind] if is_local else self.kind.remedy
+        template, cause = self.kind.remedy, self.values.get("cause")
+        if cause == LOCAL:
+            template = _LOCAL_REMEDIES[self.kind]
+        elif cause == ISOLATION:
+            template = _ISOLATION_REMEDY
         text = re.sub(_LINK, r"\1 (docs/\2)", template).format_map(self.values)
         return text[:1].upper() + text[1:]
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.lot.devices import Recipient
+from parkingd.protocol.api.facts import MachineNotice
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.notify_commands import AddRecipient
 from tests.support.watching import status
 from tests.unit.carpark.health.car_park import A, B, CarPark
@@ -83,6 +85,27 @@ def test_clocks_that_step_back_do_not_blame_the_url_of_a_camera() -> None:
     park.repair()
     park.wait(120)
     assert park.codes == set()
+
+
+def test_isolate_between_machines_leaves_no_advice_about_a_cable_but_a_later_fault_does() -> None:
+    park = CarPark("broker")
+
+    def remedies_after_outage(*, is_deliberate: bool) -> str:
+        if is_deliberate:
+            park.boxes[B].observe(MachineNotice(WarningKind.ISOLATION_STARTED.of(duration_s=8)))
+        park.fail(f"peer ports of {B}")
+        park.wait(8)
+        if is_deliberate:
+            park.boxes[B].observe(MachineNotice(WarningKind.ISOLATION_ENDED.of()))
+        park.repair()
+        park.wait(4)
+        return str([status(it).warning_remedies for it in park.running])
+
+    for _ in range(4):
+        assert "cable" not in remedies_after_outage(is_deliberate=True)
+    park.wait(70)
+    assert park.codes == set()
+    assert "cable" in [remedies_after_outage(is_deliberate=False) for _ in range(3)][-1]
 
 
 def test_nodes_on_one_machine_blame_no_cable() -> None:

@@ -213,6 +213,10 @@ export const WARNINGS = {
     en: "That program belongs to this machine. Start it again if it has stopped.",
     de: "Das Programm gehört zu diesem Rechner. Starten Sie es neu, falls es beendet wurde.",
   },
+  "remedy.any.isolation": {
+    en: "The connection was cut on purpose, for a test. Look again a minute after the test has ended.",
+    de: "Die Verbindung wurde für einen Test absichtlich getrennt. Sehen Sie eine Minute nach dem Ende des Tests wieder nach.",
+  },
   "warning.member_flapping": {
     en: "The connection to the machine {name} keeps failing.",
     de: "Die Verbindung zum Rechner {name} bricht immer wieder ab.",
