@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+import parkingd
 from tests.support.harness import Answer, Cluster, agree, ctl_plain
 
 pytestmark = pytest.mark.slow
@@ -26,8 +27,25 @@ def test_only_a_command_about_one_node_needs_its_name(cluster: Cluster) -> None:
         assert "ABC123" in ctl(cluster, words).out, words
     assert ctl(cluster, "top --once").status == 0
     assert ctl(cluster, "doctor --json").document["node"] in ("gary", "harry", "larry")
-    for words in ("status", "leave", "log --local", "export --log", "watch --from 1"):
+    for words in ("isolate 1s", "leave", "log --local", "export --log", "watch --from 1"):
         assert asks_which(ctl(cluster, words)), words
+    with parkingd.connect(runtime_dir=str(cluster.runtime / "all")) as park:
+        for call in (
+            park.leave,
+            park.isolate,
+            park.invite,
+            park.confirm_access,
+            lambda: park.join(f"127.0.0.1:{daemons[0].port}"),
+            lambda: park.backup(cluster.root / "copy.db"),
+            lambda: park.export(log=True),
+            lambda: park.watch(after=0),
+        ):
+            with pytest.raises(parkingd.NoAnswer, match="several run here: gary, harry, larry"):
+                call()
+    for words in ("status", "version", "wait --for ready"):
+        answer = ctl(cluster, words)
+        assert (answer.status, "one of 3 nodes here" in answer.err) == (0, True), words
+    assert ctl(cluster, "vehicles").err == ctl(cluster, "status --json").err == ""
     agree(daemons)
 
     daemons[1].process.send_signal(signal.SIGSTOP)
@@ -41,4 +59,8 @@ def test_no_daemon_is_chosen_among_two_car_parks(cluster: Cluster, other: dict[s
     gary = cluster.start("gary")
     cluster.start("joe", "--cluster", other.get("PARKINGD_CLUSTER", "default"), environment=other)
     assert asks_which(ctl(cluster, "track ABC123 1"))
+    assert asks_which(ctl(cluster, "status"))
+    with pytest.raises(parkingd.NoAnswer, match="2 daemons run here") as several:
+        parkingd.connect(runtime_dir=str(cluster.runtime / "all"))
+    assert several.value.code == "usage"
     assert gary.plates() == []

@@ -173,20 +173,12 @@ def test_invalid_arguments_raise_refused(
     assert lot.lot().spaces == 100, "the next call still works"
 
 
-def test_a_missing_or_ambiguous_daemon_raises_no_answer(
-    tmp_path: Path, server: RunningServer
-) -> None:
+def test_a_missing_daemon_raises_no_answer(tmp_path: Path, server: RunningServer) -> None:
     with pytest.raises(
         parkingd.NoAnswer, match=r"no daemon named mary.*running here: gary"
     ) as found:
         parkingd.connect("mary", runtime_dir=str(tmp_path))
     assert found.value.code == "no_daemon"
-    with (
-        running(tmp_path, "mary"),
-        pytest.raises(parkingd.NoAnswer, match="2 daemons run here") as several,
-    ):
-        parkingd.connect(runtime_dir=str(tmp_path))
-    assert several.value.code == "usage"
     with parkingd.connect(control=f"ipc://{server.path}") as lot:
         assert lot.status().ready
 

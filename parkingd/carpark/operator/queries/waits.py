@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Container
+from typing import Final
 
 from parkingd.carpark.operator.queries.gate_rows import SERVED, GateRows
 from parkingd.core.time.ids import Now
@@ -11,6 +12,10 @@ from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.outcomes import ConditionState, PastState, Wait
 from parkingd.protocol.context.node_context import NodeContext
+
+EXCHANGE_WAIT_MS: Final = 3_000
+"""How long ``synced`` waits for the first full exchange with a member that has returned. There is a
+limit, because no exchange succeeds over a link that works in one direction only."""
 
 
 class Waits:
@@ -61,12 +66,19 @@ class Waits:
             return None
         return min(deadline_ms for _, _, deadline_ms in self.waiting)
 
+    def _awaits_exchange(self, now: Now) -> bool:
+        """Whether a member has just returned, so that its events may still be unknown here."""
+        return any(
+            not it.is_synced_since(0) and now.mono_ms - it.alive_since_ms < EXCHANGE_WAIT_MS
+            for it in self._shared.peers_in_lot()
+        )
+
     def _state(self, condition: Condition, now: Now) -> ConditionState:
         if condition.key == "past":
             past = self._past()
             return ConditionState(condition.key, past.complete, past.text)
         if condition.key == "synced":
-            value = int(self._is_synced())
+            value = int(self._is_synced() and not self._awaits_exchange(now))
         elif condition.key == "ready":
             value = int(self._is_ready())
         elif condition.key == "balanced":

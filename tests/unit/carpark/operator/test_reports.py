@@ -35,6 +35,7 @@ from parkingd.protocol.api.outcomes import (
     Wait,
 )
 from parkingd.protocol.replication import exit_marks
+from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.support.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warnings, warns
@@ -335,3 +336,26 @@ def test_status_reports_which_nodes_run_which_version() -> None:
     stage.boxes["b"].stop()
     stage.pass_ms(5_000)
     assert a.ask(ReadStatus(), Status).versions == (("0.2.0", ("a", "c")),)
+
+
+@pytest.mark.slow
+def test_a_wait_for_synced_needs_an_exchange_with_a_member_that_has_just_returned() -> None:
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c")
+    stage.partition("a")
+    c.track("EAST2")
+    stage.pass_ms(500)
+    c.kill()  # No heartbeat will announce its car.
+    stage.pass_ms(10_000)
+    handle = a.submit(
+        WaitFor((Condition("members", 2, False), Condition("synced", 1, False))), 30_000
+    )
+    stage.holds = (Pull, PullReply)
+    stage.heal()
+    stage.pass_ms(1_500)
+    assert a.ask(WaitFor((Condition("members", 2, False),)), Wait).met
+    assert a.answer(handle) is None
+    stage.release()
+    stage.pass_ms(500)
+    assert a.answer(handle).met
+    assert a.shown("EAST2")
