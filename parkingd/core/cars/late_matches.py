@@ -23,7 +23,7 @@ from parkingd.core.events.records import (
     TIME,
     RequestEffect,
     is_of_removal,
-    marked_at,
+    tombstone_time,
 )
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, ReplicaId
@@ -61,8 +61,8 @@ def _spans(stays: Stays, plate: str) -> Iterator[tuple[HybridTime, HybridTime]]:
     """When each known stay of this plate began, and when an event first named it as ended."""
     for stay in stays.open_after(stays.stays_of(plate), 0):
         yield stay[TIME], HYBRID_MAX
-    latest_first = sorted(stays.marks_of(plate), key=marked_at, reverse=True)
-    ends = {request: marked_at(it) for it in latest_first for request in it[CAUSES]}
+    latest_first = sorted(stays.tombstones_of(plate), key=tombstone_time, reverse=True)
+    ends = {request: tombstone_time(it) for it in latest_first for request in it[CAUSES]}
     for request, end in ends.items():
         effect = stays.request_effect(request)
         if effect is not None and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT):
@@ -74,7 +74,7 @@ def _exits_of(stays: Stays, plates: list[str]) -> dict[str, set[_Exit]]:
     replaced has only its request effect."""
     exits: dict[str, set[_Exit]] = {plate: set() for plate in plates}
     for plate in plates:
-        for tombstone in stays.marks_of(plate):
+        for tombstone in stays.tombstones_of(plate):
             if not is_of_removal(tombstone):
                 _, origin, time, _, gate, _, _, _, since_ms = tombstone
                 exits[plate].add(_Exit(time, origin, gate, since_ms))

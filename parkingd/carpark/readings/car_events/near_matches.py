@@ -1,4 +1,5 @@
-"""Near matches: readings that are like a listed plate (docs/office/tickets.md#misread-plates).
+"""Near matches: readings that are like a listed plate
+(docs/office/signed_tokens.md#misread-plates).
 
 By the setting ``near-match``, a reading that matches exactly one listed plate is recorded under
 that plate, and its event keeps the reading. Whatever the setting, a response names the denied
@@ -54,7 +55,7 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     if len(matches) != 1 or stays.visible(key):
         return key
     listed = key_of(shared, matches[0]) or key
-    return listed if is_entry or stays.visible(listed) or stays.marks_of(listed) else key
+    return listed if is_entry or stays.visible(listed) or stays.tombstones_of(listed) else key
 
 
 def completed_key(
