@@ -531,7 +531,7 @@ def test_the_only_daemon_is_the_default_target(ctl: Ctl, tmp_path: Path) -> None
 
 def test_several_daemons_are_listed(ctl: Ctl, tmp_path: Path, server: RunningServer) -> None:
     with running(tmp_path, "joe"):
-        run = ctl("status")
+        run = ctl("leave")
         assert run.status == 2
         assert "gary" in run.err
         assert "joe" in run.err
