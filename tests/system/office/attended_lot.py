@@ -166,7 +166,7 @@ def main(file: Path) -> None:
         for index, plate in enumerate(leaving):
             lot.last.read("track", plate, 1, "--time", f"{47 * index + 35}m")
             lot.arrive(plate, 2 + index % 2 * 2)
-        desk.look_like(1440, 760)
+        desk.look_like(1440, 780)
         lot.sign_in(desk, "day-desk", "attendant")
         for label in (
             f"Open: {GATES[2]}",
