@@ -72,7 +72,8 @@ ALIVE: Final = ("alive",)
 
 _MEMBER: Final = re.compile(rf"\b(alive|suspect|dead|left) +({'|'.join(NAMES)})\b")
 """Matches a line of the members panel, but no event line."""
-_EVENT: Final = re.compile(rf"\bmember_(alive|suspect|dead) +({'|'.join(NAMES)})\b")
+_EVENT_STATES: Final = {"responds again": "alive", "suspected": "suspect", "presumed dead": "dead"}
+_EVENT: Final = re.compile(rf"\b({'|'.join(NAMES)}) ({'|'.join(_EVENT_STATES)})\b")
 
 States = Mapping[str, str]
 """The state of each member."""
@@ -123,7 +124,7 @@ class Dashboard:
             return None
         if not by_event:
             return {name: state for state, name in _MEMBER.findall(self.text)}
-        self._event_states |= {name: state for state, name in _EVENT.findall(self.text)}
+        self._event_states |= {name: _EVENT_STATES[it] for name, it in _EVENT.findall(self.text)}
         return self._event_states
 
     def until_shown(self, words: str) -> None:

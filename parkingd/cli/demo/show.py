@@ -83,7 +83,7 @@ class Dashboard:
             top = [str(self._cluster.find("parkingd-ctl")), "--name", SHOWN, "top", "--once"]
             subprocess.run(top, env=self._cluster.environment, check=True)
             return
-        ui = Ui(glyphs=glyphs_of(os.environ, session.out.encoding))
+        ui = Ui(glyphs=glyphs_of(os.environ, session.out.encoding), gives_advice=False)
         socket = self._cluster.socket(SHOWN)
         nodes = LocalNodes(socket, [socket.parent.parent])
         with ThreadPoolExecutor(1) as thread:  # The dashboard needs the main thread, for signals.

@@ -1,4 +1,4 @@
-"""The ``detail`` column of an event, for `watch`, `log` and the dashboard."""
+"""The ``detail`` column of an event, for `watch` and `log`."""
 
 from __future__ import annotations
 

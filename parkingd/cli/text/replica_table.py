@@ -20,7 +20,7 @@ def replica_lines(document: Document) -> Iterator[str]:
 
 
 def _lines(replicas: ReplicaList) -> Iterator[str]:
-    yield words.headline(replicas, {})
+    yield words.headline(replicas)
     yield ""
     origins = [words.origin_title(origin, replicas) for origin in replicas.origins]
     rows = [["NODE \\ ORIGIN", *origins, "STATE", "AS OF", "ROOT"]]
@@ -30,13 +30,12 @@ def _lines(replicas: ReplicaList) -> Iterator[str]:
         yield "  ".join(map(str.ljust, row, widths)).rstrip()
     yield ""
     log, tombstones = words.kept(replicas)
-    yield f"received  {', '.join(words.received(replicas).values())}"
-    yield f"kept      {log}"
-    yield f"          {tombstones}"
-    label = "latest"
-    for delivery in reversed(replicas.deliveries[-DELIVERIES_SHOWN:]):
-        yield f"{label:<10}{words.delivery_words(delivery)}, {words.age_words(delivery.age_s)}"
-        label = ""
+    yield words.label(replicas, "received") + ", ".join(words.received(replicas).values())
+    yield words.label(replicas, "keeps") + log
+    yield words.label(replicas) + tombstones
+    for at, delivery in enumerate(reversed(replicas.deliveries[-DELIVERIES_SHOWN:])):
+        label = words.label(replicas, "" if at else "last got")
+        yield f"{label}{words.delivery_words(delivery)}, {words.age_words(delivery.age_s)}"
 
 
 def _cells(row: Replica, replicas: ReplicaList) -> list[str]:

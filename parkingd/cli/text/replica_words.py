@@ -1,12 +1,13 @@
 """The words for the answer of `replicas`, which its table and the dashboard share.
 
-The headline and the state of each row come from the same rows, so they cannot disagree.
+The headline and the state of each row come from the same rows, so they cannot disagree. A
+node may have received events since its last report, so what an old report lacks is an upper bound.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from parkingd.cli.text.event_words import ago
@@ -15,6 +16,16 @@ from parkingd.protocol.api.replica_outcomes import OLD_IDS, TOMBSTONES_COUNTED_M
 
 FRESH_S: Final = 0.1
 """A report that is younger than this is shown as "now"."""
+
+LAST_KNOWN_S: Final = 0.5
+"""An older report is not a response to this request, which waits 0.25 s for the members."""
+
+CUT_OFF: Final = "cut off"
+"""The dashboard's state for a member that responds on its own socket, but not to the watched
+node."""
+
+HEADLINE_WIDTH: Final = 65
+"""The room in the panel's title at 80 columns. A longer headline only counts the nodes."""
 
 NAMED_MAX: Final = 2
 """A headline names up to this many nodes, and counts them if there are more."""
@@ -33,16 +44,26 @@ def is_well(row: Replica) -> bool:
     return row.member_state == "alive" and row.state == ReplicaState.CURRENT
 
 
-def headline(replicas: ReplicaList, isolated_s: Mapping[str, float]) -> str:
-    """``all 3 equal``, or what keeps the replicas from being equal. ``isolated_s``: by node, the
-    remaining time of a known isolation."""
-    troubled = [row for row in replicas if not is_well(row)]
-    if len(troubled) > NAMED_MAX:
-        states = [_trouble(row) for row in troubled]
-        counts = ", ".join(f"{states.count(it)} {it}" for it in dict.fromkeys(states))
+def is_last_known(row: Replica) -> bool:
+    """Whether the node has not responded, so that the row is from an earlier report."""
+    is_silent = row.member_state not in ("alive", CUT_OFF)
+    return is_silent or row.age_s is None or row.age_s > LAST_KNOWN_S
+
+
+def headline(replicas: ReplicaList, isolated: Collection[str] = ()) -> str:
+    """``all 3 equal``, or what keeps the replicas from being equal. ``isolated``: the nodes that
+    `isolate` is known to cut off."""
+    groups: dict[str, list[Replica]] = {}
+    for row in sorted(replicas, key=lambda row: not _absence(row, isolated)):
+        if predicate := _predicate(row, isolated):
+            groups.setdefault(predicate, []).append(row)
+    text = "; ".join(_sentence(rows, isolated) for rows in groups.values())
+    if len(groups) > 1 and len(text) > HEADLINE_WIDTH:
+        states = Counter(_trouble(row, isolated) for rows in groups.values() for row in rows)
+        counts = ", ".join(f"{count} {state}" for state, count in states.items())
         return f"of {len(replicas)} nodes, {counts}"
-    if troubled:
-        return ", ".join(_sentence(row, isolated_s.get(row.name)) for row in troubled)
+    if text:
+        return text
     if len(replicas) == 1:
         return "no other node"
     checksums = {row.root for row in replicas}
@@ -51,35 +72,59 @@ def headline(replicas: ReplicaList, isolated_s: Mapping[str, float]) -> str:
     return f"all {len(replicas)} have every event"
 
 
-def _trouble(row: Replica) -> str:
-    if row.member_state != "alive":
-        return "stopped" if row.member_state == "left" else "silent"
-    return "different" if row.state == ReplicaState.DIFFERS else row.state
+def _absence(row: Replica, isolated: Collection[str] = ()) -> str:
+    """Why the node does not take part in replication; empty if it does."""
+    if row.name in isolated:
+        return "isolated"
+    if row.member_state == CUT_OFF:
+        return "" if isolated else CUT_OFF  # The others are not at fault for an isolation.
+    return {"alive": "", "left": "stopped"}.get(row.member_state, "silent")
 
 
-def _sentence(row: Replica, isolated_s: float | None) -> str:
+def _trouble(row: Replica, isolated: Collection[str]) -> str:
+    state = "different" if row.state == ReplicaState.DIFFERS else row.state
+    return _absence(row, isolated) or state
+
+
+def _sentence(rows: Sequence[Replica], isolated: Collection[str]) -> str:
+    """The sentence for nodes that have the same trouble."""
+    names = " and ".join(row.name for row in rows)
+    subject = names if len(rows) <= NAMED_MAX else f"{len(rows)} nodes"
+    return f"{subject} {_predicate(rows[0], isolated, is_plural=len(rows) > 1)}"
+
+
+def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = False) -> str:
+    """What is wrong with this replica; empty if nothing is."""
+    be, have, lack = ("are", "have", "lack") if is_plural else ("is", "has", "lacks")
     clauses = []
-    if isolated_s is not None:
-        clauses.append(f"is isolated ({ago(isolated_s)} left)")
-    elif row.member_state != "alive":
-        clauses.append(f"is {_trouble(row)}")
-    elif row.state == ReplicaState.UNKNOWN:
-        clauses.append("has not reported")
+    if absence := _absence(row, isolated):
+        clauses.append(f"{be} {absence}")
     if row.state == ReplicaState.BEHIND:
-        clauses.append(f"lacks {row.lacks}")
+        clauses.append(f"{lack} {'at most ' if is_last_known(row) else ''}{row.lacks}")
     elif row.state == ReplicaState.DIFFERS:
-        clauses.append("has the same events but other data")
-    return f"{row.name} {' and '.join(clauses) or row.state}"
+        clauses.append(f"{have} the same events but other data")
+    elif row.state != ReplicaState.CURRENT and not absence:
+        clauses.append(f"{have} not reported")
+    return " and ".join(clauses)
 
 
-def state_of(row: Replica) -> str:
+def state_of(row: Replica, *, is_brief: bool = False) -> str:
     """The state of one replica, in words. A node that does not respond is never shown as current,
     because it may have recorded events since its last report."""
+    if row.state == ReplicaState.BEHIND and is_last_known(row):
+        return f"lacks <={row.lacks}" if is_brief else f"lacks {row.lacks} at most"
     if row.state == ReplicaState.BEHIND:
         return f"lacks {row.lacks}"
-    if row.state == ReplicaState.CURRENT and not is_well(row):
-        return _trouble(row)
+    if row.state == ReplicaState.CURRENT and is_last_known(row):
+        return _absence(row) or row.state
     return row.state
+
+
+def label(replicas: ReplicaList, verb: str = "") -> str:
+    """The start of a line about the answering node, such as ``gary keeps``. All labels have one
+    width; without a verb, the label is blank."""
+    text = f"{replicas.node} {verb}" if verb else ""
+    return text.ljust(len(f"{replicas.node} received  "))
 
 
 def age_words(age_s: float | None) -> str:

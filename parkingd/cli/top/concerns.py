@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.cli.top.phrases import with_node_named
 from parkingd.client.answers import EqualNodes, Member, Status
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.protocol.api.verdict import WAITING, verdict_of
@@ -56,16 +57,15 @@ def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
     waits, for example for a silent member, gets one concern for that wait."""
     for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
         advice = "act now" if row.is_critical else "see below"
-        yield Concern(
-            f"warning {row.code}", row.text, advice, row.remedy, row.is_critical, grace_s=0.0
-        )
+        text, remedy = (with_node_named(it, status.node) for it in (row.text, row.remedy))
+        yield Concern(f"warning {row.code}", text, advice, remedy, row.is_critical, grace_s=0.0)
     silent = [member.name for member in members if member.state in ("suspect", "dead")]
     check = f"check {', '.join(silent)}" if silent else "see parkingd-ctl status"
     verdict = status.verdict or verdict_of(
         (), ready=status.ready, synced=status.synced, silent=silent, are_gates_served=True
     )
-    if verdict.state == WAITING:
-        yield Concern(WAITING, verdict.text, check)
+    if verdict.state == WAITING and status.isolated_s is None:  # The header shows an isolation.
+        yield Concern(WAITING, with_node_named(verdict.text, status.node), check)
 
 
 def of_checksums(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:

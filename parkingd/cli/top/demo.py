@@ -84,8 +84,12 @@ _LATEST: Final[tuple[tuple[float, str, dict[str, Any]], ...]] = (
         "exited",
         {"plate": "ERB404", "gate": 2, "member": "larry", "stay_s": 2_950, "seq": 1_390},
     ),
-    (0.6, "member_suspect", {"member": "harry"}),
-    (0.3, "gate_released", {"gate": 4, "member": "gary", "target": "larry", "seq": 2_044}),
+    (0.6, "member_suspect", {"member": "harry", "reason": "silent"}),
+    (
+        0.3,
+        "gate_released",
+        {"gate": 4, "member": "gary", "owner": "gary", "target": "larry", "seq": 2_044},
+    ),
 )
 """The latest events: the age in seconds, the type and the fields of each. ``seq`` is the number of
 the event at its origin."""

@@ -7,7 +7,7 @@ All messages go into one queue, so a key press never waits for the daemon.
 
 When the daemon dies, the threads reconnect with exponential backoff up to `RETRY_S_MAX`, to the
 daemon that `LocalNodes` names then. A timeout does not count as a disconnection: the request is
-retried, and the data is shown as stale.
+retried, and the data is shown as stale, unless another local node can replace the frozen one.
 """
 
 from __future__ import annotations
@@ -18,8 +18,10 @@ import time
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from parkingd.cli.text.replica_words import is_last_known
 from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.model import (
+    STALE_AFTER_S,
     Compared,
     Counted,
     EventPage,
@@ -32,6 +34,7 @@ from parkingd.cli.top.model import (
     Replicated,
 )
 from parkingd.cli.top.reading import MINUTE_MS, read, read_traffic
+from parkingd.cli.top.sides import Side
 from parkingd.client.answers import ReplicaList, Status, VehicleList
 from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
@@ -59,6 +62,9 @@ COMPARE_S: Final = 0.5
 DIGEST_S: Final = 2.0
 """The minimum interval between requests for the replicas, and for the digest of an older daemon.
 Each request queries every member."""
+
+_POLLED: Final = ("status", "members", "gates")
+"""A daemon responds to these verbs at once, unless it is frozen."""
 
 _POLL_TRIGGERS: Final = ("member_", "gate_")
 """Events with these prefixes change other panels, so they trigger a poll, at most once in
@@ -88,6 +94,8 @@ LONGEST: Final = 100
 """The number of stays to request: more than a window has lines."""
 
 STOP_WAIT_S: Final = 2.0
+
+_REPLACED: Final = Trouble(CODE_TIMED_OUT, "the dashboard watches another node")
 
 
 def read_moment() -> Moment:
@@ -218,8 +226,8 @@ class Feed:
             answer = self._ask(client, "replicas")
             if not isinstance(answer, Trouble):
                 replicas = read(ReplicaList, answer)
-                silent = [row.name for row in replicas if row.member_state in ("suspect", "dead")]
-                self._publish(Replicated(read_moment(), replicas, self._nodes.isolated_s(silent)))
+                sides = self._sides(client, replicas)
+                self._publish(Replicated(read_moment(), replicas, sides))
             elif answer.code == CODE_USAGE:
                 return self._compare_checksums(client)
             elif _is_fatal(answer):
@@ -228,6 +236,13 @@ class Feed:
             self._compare_now.wait(max(0.0, begun_s + self._interval_s - time.monotonic()))
             self._compare_now.clear()
         return None
+
+    def _sides(self, client: ControlClient, replicas: ReplicaList) -> list[Side]:
+        """The watched node, and the local members that it cannot reach. Empty if it reaches all."""
+        silent = [row.name for row in replicas if is_last_known(row) and row.name != replicas.node]
+        if not silent or isinstance(status := self._ask(client, "status"), Trouble):
+            return []
+        return [Side(read(Status, status), replicas), *self._nodes.sides(silent)]
 
     def _compare_checksums(self, client: ControlClient) -> Trouble | None:
         """Poll the digest of a daemon that lacks the verb `replicas`."""
@@ -343,6 +358,8 @@ class Feed:
         until_s = time.monotonic() + timeout_s
         while not self._stopping.is_set():
             page = client.page(id_, min(until_s, time.monotonic() + SLICE_S))
+            if not self._nodes.is_watched(client.path):
+                return _REPLACED
             is_slice_timeout = isinstance(page, Trouble) and page.node is None and _is_timeout(page)
             if not is_slice_timeout or time.monotonic() >= until_s:
                 return page
@@ -362,11 +379,16 @@ class Feed:
         """Send one request and wait for its answer, in slices of `SLICE_S`."""
         id_ = client.send(verb, dict(args or {}), self._timeout_s)
         until_s = time.monotonic() + self._timeout_s
+        frozen_s = min(until_s, time.monotonic() + STALE_AFTER_S)
         while True:
             page = client.page(id_, min(until_s, time.monotonic() + SLICE_S))
+            if not self._nodes.is_watched(client.path):
+                return _REPLACED
             if isinstance(page, Reply):
                 return document_of(page, items_of(page))
             is_slice_timeout = page.node is None and page.code == CODE_TIMED_OUT
+            if is_slice_timeout and verb in _POLLED and time.monotonic() >= frozen_s:
+                self._nodes.pass_over(client.path)
             if not is_slice_timeout or self._stopping.is_set() or time.monotonic() >= until_s:
                 return page
 

@@ -52,13 +52,13 @@ BADGES_HELP: Final = (
     ("DISCONNECTED", "no daemon"),
     ("STALE", "no response"),
     ("DEGRADED", "needs attention: see line 2; CRITICAL if cars or data are at risk"),
-    ("ISOLATED", "`isolate` cuts this node off from its peers"),
+    ("ISOLATED", "`isolate` cuts the watched node off from its peers"),
 )
 
 REPLICAS_HELP: Final = (
     "Each row is the version vector of a node: how many events of each origin it has.",
     "7 -2 means that it has the first 7, and lacks 2 that another node has.",
-    "AS OF is the age of its report. The origin old sums up all former replica ids.",
+    "AS OF is the age of the row; <= marks an upper bound. old: former replica ids.",
     "An event comes by push, or else by gap repair, anti-entropy or snapshot.",
     "The log and the tombstones are kept until the disk of every member has them.",
 )
@@ -89,6 +89,9 @@ def header(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
     """One line for occupancy and health, then the details."""
     right = line(*badges(model, ui, now), "  ", (clock(now.wall_ms), "dim"))
     parts = [*_occupancy_summary(model), f" {ui.glyphs.dot} ", _advice(model, ui, now)]
+    named = [f"{model.node}: ", *parts]
+    if model.lot is not None and line(*named).cell_len + right.cell_len < width:
+        parts = named  # Otherwise the title of the lot has the name.
     return [sided(line(*parts), right, width, ui.glyphs), *_details(model, ui, width, now)]
 
 
@@ -111,16 +114,21 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
     """The most urgent advice, or a note that all is well."""
     if model.polled is None:
         return "one moment"
+    if not ui.gives_advice and (model.lost is not None or model.is_stale(now, ui.interval_s)):
+        return "last known"
     if model.lost is not None:
-        return "restart parkingd here", "bad"
+        return f"restart {model.node}", "bad"
     if model.is_stale(now, ui.interval_s):
-        return "check this machine", "warn"
+        return f"check {model.node}", "warn"
     if isolations := model.isolations():
         return f"{', '.join(isolations)} cut off", "warn"
     concerns = model.concerns()
     if not concerns:
         return "all is well", "good"
-    return (concerns[0].advice, _style(concerns[0])) if concerns[0].is_overdue else "one moment"
+    worst = concerns[0]
+    if not worst.is_overdue:
+        return "one moment"
+    return worst.advice if ui.gives_advice else "see below", _style(worst)
 
 
 def _style(concern: Concern) -> str:
@@ -141,12 +149,12 @@ def _details(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
 
     if note := _connection_note(model, ui, now):
         return lines(*note)
-    concerns = _with_isolations(model)
+    concerns = _with_isolations(model, ui)
     if not concerns:
         return lines(_traffic_summary(model), "dim")
     worst, texts = concerns[0], [each.text for each in concerns]
     found = lines(_joined(texts, width), _style(worst), DETAIL_LINES_MAX)
-    if worst.remedy and not ui.maximised:
+    if worst.remedy and ui.gives_advice and not ui.maximised:
         found += lines(worst.remedy, "plain", DETAIL_LINES_MAX)
     return found
 
@@ -161,22 +169,27 @@ def _joined(texts: list[str], width: int) -> str:
     return text
 
 
-def _with_isolations(model: Model) -> list[Concern]:
-    """The model's concerns, and one for each isolated node. An isolation explains the other
-    concerns, so only critical ones come before it."""
-    undo = "`isolate off` there ends it"
-    isolations = [
-        Concern(name, f"{name} is isolated for another {ago(left_s)}; {undo}", "", grace_s=0.0)
-        for name, left_s in model.isolations().items()
-    ]
-    return sorted((*isolations, *model.concerns()), key=lambda each: not each.is_critical)
+def _with_isolations(model: Model, ui: Ui) -> list[Concern]:
+    """The model's concerns, of which the first names the node that reports them, and one for each
+    isolated node. An isolation explains the other concerns, so only critical ones come before
+    it."""
+    concerns = list(model.concerns())
+    if concerns and not concerns[0].text.startswith(f"{model.node} "):
+        concerns[0] = concerns[0]._replace(text=f"{model.node} reports: {concerns[0].text}")
+    isolations = []
+    for name, left_s in model.isolations().items():
+        undo = f"; `--name {name} isolate off` ends it" if ui.gives_advice else ""
+        text = f"{name} is isolated for another {ago(left_s)}{undo}"
+        isolations.append(Concern(name, text, "", grace_s=0.0))
+    return sorted((*isolations, *concerns), key=lambda each: not each.is_critical)
 
 
 def _connection_note(model: Model, ui: Ui, now: Moment) -> tuple[str, str] | None:
     """The text and the style of news about the connection to the daemon."""
     if model.lost is not None:
         since = clock(model.lost.at.wall_ms)
-        text = f"no daemon since {since}, {ago(now.mono_s - model.lost.at.mono_s)} ago"
+        name = model.node or "the daemon"
+        text = f"lost {name} at {since}, {ago(now.mono_s - model.lost.at.mono_s)} ago"
         return f"{text}: {model.lost.reason}; retrying", "bad"
     if model.polled is None:
         return "waiting for the daemon", "dim"
@@ -185,7 +198,7 @@ def _connection_note(model: Model, ui: Ui, now: Moment) -> tuple[str, str] | Non
         return f"{model.node} is running, but has not responded since {since}", "warn"
     before = model.predecessor
     if before is not None and now.mono_s - before.at.mono_s < SWITCH_NOTE_S:
-        return f"{before.name} has stopped; the dashboard now watches {model.node}", "warn"
+        return f"{before.name} has fallen silent; the dashboard now watches {model.node}", "warn"
     return None
 
 
@@ -205,13 +218,15 @@ def _traffic_summary(model: Model) -> str:
 # --- the lot -------------------------------------------------------------------------------------
 
 
-def lot_summary(model: Model, now: Moment) -> str:
+def lot_summary(model: Model, ui: Ui, now: Moment) -> str:
     """The cluster and the connected node, for the title of the panel."""
     if model.polled is None:
         return ""
-    since_s = 0.0 if model.lost is not None else model.age_s(now) or 0.0
+    if model.lost is not None or model.is_stale(now, ui.interval_s):
+        return f"{model.cluster}, as last seen by {model.node} at {clock(model.polled.wall_ms)}"
+    since_s = model.age_s(now) or 0.0
     source = ", in and out are net changes" if model.has_stream is False else ""
-    switch = "" if model.predecessor is None else f" since {model.predecessor.name} stopped"
+    switch = "" if model.predecessor is None else f" since {model.predecessor.name} fell silent"
     place = (
         f"{model.cluster}, seen by {model.node}{switch}, up {duration(model.uptime_s + since_s)}"
     )
@@ -232,7 +247,7 @@ def lot_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
     """The lines with the bar and with the cars in and out."""
     lot = model.lot
     if lot is None:
-        return [line(("this node has no lot yet", "warn")), line("")]
+        return [line((f"{model.node} has no lot yet" if model.node else "", "warn")), line("")]
     return [_occupancy(lot, width, ui), _flow(model, lot, width, ui, now)]
 
 

@@ -48,9 +48,14 @@ TRIO_ROWS: Final = 3
 """A panel shows this many rows, enough for three nodes, before it gives room to its footer."""
 
 TRIO_HEIGHT: Final = 5
+"""The height of a panel with three nodes. The replicas get it first, and then the members, so that
+the smallest window shows a partition."""
+
 REPLICAS_HEIGHT: Final = 7
-"""The height of the members and of the replicas of three nodes. They get it before any other panel
-grows, so that the smallest window shows a partition."""
+"""The height of the replicas of three nodes with their footer."""
+
+EVENTS_HEIGHT_MIN: Final = 2
+"""The events have no column headings."""
 
 GATES_HEIGHT: Final = 6
 """The height of the four default gates, which stand beside the members. They get their height after
@@ -165,10 +170,10 @@ def _body(
         drawing = _DRAW[ui.focus](model, ui, room.width, now)
         return _panel(ui.focus, drawing, ui, room, extents)
     lot = [
-        _title(Panel.LOT, header.lot_summary(model, now), ui, room.width),
+        _title(Panel.LOT, header.lot_summary(model, ui, now), ui, room.width),
         *header.lot_lines(model, ui, room.width, now),
     ]
-    spare = max(0, room.height - LOT_HEIGHT - 3 * PANEL_HEIGHT_MIN)
+    spare = max(0, room.height - LOT_HEIGHT - TRIO_HEIGHT - PANEL_HEIGHT_MIN - EVENTS_HEIGHT_MIN)
     lot += mode_lines(model, ui, room.width, now)[:spare]
     below = room.height - len(lot)
     day_height = below if ui.maximised else _day_height(model, below)
@@ -246,9 +251,13 @@ def _two_column_widths(width: int) -> dict[Panel, int]:
 def _heights(room: int, asked: Mapping[Panel, int], ui: Ui) -> list[int]:
     """The heights of panels above each other, from their preferred heights."""
     least = dict.fromkeys(asked, PANEL_HEIGHT_MIN)
+    if Panel.EVENTS in least:
+        least[Panel.EVENTS] = EVENTS_HEIGHT_MIN
     replicas_height = room if ui.focus is Panel.REPLICAS else REPLICAS_HEIGHT
     for panel, height in (
+        (Panel.REPLICAS, TRIO_HEIGHT),
         (Panel.MEMBERS, TRIO_HEIGHT),
+        (Panel.EVENTS, PANEL_HEIGHT_MIN),
         (Panel.REPLICAS, replicas_height),
         (Panel.MEMBERS, GATES_HEIGHT),
     ):
@@ -301,6 +310,9 @@ def _panel(
         summary.append(f"{top + 1}-{top + len(shown)} of {total}")
     head = [drawing.head] if drawing.head is not None else []
     title = _title(panel, ", ".join(summary), ui, size.width)
+    if drawing.seen_by:
+        named = _title(panel, ", ".join([*summary, f"seen by {drawing.seen_by}"]), ui, size.width)
+        title = title if named.plain.endswith(ui.glyphs.ellipsis) else named
     return _filled([title, *head, *shown, *drawing.foot, *drawing.extra], size, ui.glyphs)
 
 

@@ -4,24 +4,28 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Collection, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from pathlib import Path
 from typing import Final
 
 from parkingd.cli.top.reading import read
-from parkingd.client.answers import Status
+from parkingd.cli.top.sides import Side
+from parkingd.client.answers import ReplicaList, Status
+from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.client.control.target import status_of
 from parkingd.system.rundir import Daemon, find_daemons
 
 STATUS_WAIT_S: Final = 1.0
 """A daemon that takes longer to report its status is passed over until the next attempt."""
 
-ISOLATION_WAIT_S: Final = 0.2
-"""The timeout for the status of a silent member, which may be frozen. It is short, because it
-delays the panel of the replicas."""
+SIDE_WAIT_S: Final = 0.6
+"""The timeout for a request to a silent member. If halved, `replicas` may not finish its own wait
+for the members. If doubled, the panel of the replicas lags while a member is frozen."""
 
 
 class LocalNodes:
-    """The watched daemon, and its successor when it stops. Any thread may use this."""
+    """The watched daemon, and its successor when it stops or freezes. Thread-safe."""
 
     def __init__(self, socket: Path, fallback_dirs: Sequence[Path] = ()) -> None:
         """``fallback_dirs``: the runtime directories in which to look for a successor. Without any,
@@ -33,13 +37,25 @@ class LocalNodes:
         """The lot of the watched daemon, once it has reported one."""
 
     def socket(self) -> Path:
-        """The control socket for a new connection. It changes only if the daemon has stopped and
+        """The control socket for a new connection. It changes if the daemon has stopped and
         another one of the same car park responds."""
         with self._choosing:
             running = find_daemons(self._fallback_dirs, self._socket.parent.name)
             if all(daemon.socket != self._socket for daemon in running):
                 self._socket = self._successor(running) or self._socket
             return self._socket
+
+    def is_watched(self, socket: Path) -> bool:
+        """Whether this is still the socket of the watched daemon. It does not block."""
+        return socket == self._socket
+
+    def pass_over(self, socket: Path) -> None:
+        """Leave the daemon at this socket, which does not respond, if there is a successor."""
+        with self._choosing:
+            if self.is_watched(socket):
+                running = find_daemons(self._fallback_dirs, socket.parent.name)
+                others = [daemon for daemon in running if daemon.socket != socket]
+                self._socket = self._successor(others) or socket
 
     def _successor(self, running: Sequence[Daemon]) -> Path | None:
         """The first daemon of the same car park that is ready, or else responds."""
@@ -55,16 +71,27 @@ class LocalNodes:
             return daemon.socket.parent == self._socket.parent
         return status.lot is not None and status.lot.lot == self.lot
 
-    def isolated_s(self, names: Collection[str]) -> dict[str, float]:
-        """The remaining seconds of isolation, for each of these members that runs on this machine
-        and is isolated. An isolation is not replicated, so only the daemon itself knows of it."""
+    def sides(self, names: Collection[str]) -> list[Side]:
+        """The answers of those of these members that run on this machine and respond. They are
+        asked concurrently, so any number of frozen ones costs one timeout."""
         directory = self._socket.parent
-        found = {}
-        for daemon in find_daemons([directory.parent], directory.name) if names else ():
-            status = _status(daemon, ISOLATION_WAIT_S) if daemon.name in names else None
-            if status is not None and status.isolated_s is not None:
-                found[daemon.name] = status.isolated_s
-        return found
+        running = find_daemons([directory.parent], directory.name) if names else ()
+        daemons = [daemon for daemon in running if daemon.name in names]
+        if not daemons:
+            return []
+        with ThreadPoolExecutor(len(daemons)) as threads:
+            return [side for side in threads.map(self._side, daemons) if side is not None]
+
+    def _side(self, daemon: Daemon) -> Side | None:
+        status = _status(daemon, SIDE_WAIT_S)
+        if status is None or not self._is_same_car_park(daemon, status):
+            return None
+        client = ControlClient.connect(daemon.socket, SIDE_WAIT_S)
+        if isinstance(client, Trouble):
+            return None
+        with closing(client):
+            answer = client.call("replicas", {})
+        return Side(status, None if isinstance(answer, Trouble) else read(ReplicaList, answer))
 
 
 def _status(daemon: Daemon, timeout_s: float) -> Status | None:

@@ -10,12 +10,13 @@ difference between two polls, in which an entry and an exit cancel out.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
 from parkingd.cli.top.concerns import Concern, of_checksums, of_status
 from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
+from parkingd.cli.top.sides import Side, cars_by_node, combined
 from parkingd.client.answers import (
     Digest,
     EqualNodes,
@@ -54,8 +55,6 @@ UNKNOWN: Final = "unknown"
 
 LOCAL: Final = "local"
 """The path of an event that the watched node has recorded itself."""
-
-NO_EVENTS: Final = "this daemon has no event stream"
 
 _DIRECTIONS: Final = {
     "admitted": "in",
@@ -97,8 +96,8 @@ class Replicated:
 
     at: Moment
     replicas: ReplicaList
-    isolated_s: Mapping[str, float] = field(default_factory=dict)
-    """The silent members that run on this machine and are isolated, with the remaining seconds."""
+    sides: Sequence[Side] = ()
+    """While a member is silent: the watched node, and the silent members that respond locally."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,6 +204,8 @@ class Model:
     """None: not compared yet, or the daemon is too old."""
     isolated_s: Mapping[str, float] = field(default_factory=dict)
     """The remaining seconds of isolation of each isolated member on this machine."""
+    cars: Mapping[str, int] = field(default_factory=dict)
+    """By node, the cars that it counts inside; empty unless both sides of a partition respond."""
 
     events: tuple[Event, ...] = ()
     """The events, the newest last."""
@@ -352,14 +353,17 @@ def _compared(model: Model, digest: Digest) -> Model:
 def _replicated(model: Model, message: Replicated) -> Model:
     """The model with these version vectors, and with the live nodes grouped by their state
     checksums."""
-    replicas = message.replicas
+    sides = message.sides
+    replicas = combined(message.replicas, sides)
     names: dict[str, tuple[str, ...]] = {}
     for row in replicas:
         if row.root is not None and row.member_state == "alive":
             names[row.root] = (*names.get(row.root, ()), row.name)
     groups = tuple(EqualNodes(root=checksum, nodes=nodes) for checksum, nodes in names.items())
     digest = Digest(node=replicas.node, at=replicas.at, items=groups, unreachable=())
-    return replace(_compared(model, digest), replicas=replicas, isolated_s=message.isolated_s)
+    isolated_s = {it.node: it.isolated_s for it, _ in sides if it.isolated_s is not None}
+    cars = cars_by_node(replicas, sides) if len(sides) > 1 else {}
+    return replace(_compared(model, digest), replicas=replicas, isolated_s=isolated_s, cars=cars)
 
 
 def _polled(model: Model, message: Polled) -> Model:

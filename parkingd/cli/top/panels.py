@@ -14,8 +14,8 @@ from typing import Final, Generic, NamedTuple, TypeVar
 from parkingd.cli.text.event_words import ago
 from parkingd.cli.text.replica_words import path_words
 from parkingd.cli.top.concerns import CHECKSUMS
-from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, width_of
-from parkingd.cli.top.model import LOCAL, NO_EVENTS, STALE_AFTER_S, Model, Moment
+from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, sided, width_of
+from parkingd.cli.top.model import LOCAL, STALE_AFTER_S, Model, Moment
 from parkingd.cli.top.reading import Event
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import Gate, Member, Stay
@@ -25,6 +25,12 @@ from parkingd.core.plates.normalization import mask_plate
 
 WIDE_GAP_WIDTH: Final = 76
 """From this panel width, two blanks separate the columns."""
+
+RECORDER_WIDTH_MAX: Final = 16
+
+_ABOUT_A_MEMBER: Final = ("member_", "snapshot_joined")
+"""In events of these types, ``member`` is not the recording node: the watched node has observed
+them."""
 
 OWNER_WIDTH_MIN: Final = 6
 GATE_FIXED_WIDTH: Final = 24
@@ -91,6 +97,8 @@ class Drawing(NamedTuple):
     """Lines below the rows, which do not scroll."""
     extra: Sequence[Line] = ()
     """Lines that fill what room is left."""
+    seen_by: str = ""
+    """The node whose view this is. The title names it if there is room."""
 
 
 RowT = TypeVar("RowT")
@@ -214,7 +222,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
             "trip ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", 46, right=True
         ),
         Column("gates", 5, lambda m: str(m.gates), right=True),
-        Column("root", 8, checksum, from_width=56),
+        Column("checksum", 8, checksum, from_width=56),
         Column("version", 9, lambda m: (m.version, "dim"), from_width=76),
         Column("address", 21, lambda m: (m.address or "", "dim"), from_width=96),
         Column("incarnation", 13, lambda m: (str(m.incarnation), "dim"), from_width=112),
@@ -222,7 +230,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     head, rows = table(columns, chosen, width, ui.glyphs)
     states = Counter(member.state for member in model.members)
     counts = [f"{states[it]} {it}" for it in ("alive", "suspect", "dead", "left") if states[it]]
-    return Drawing(", ".join(counts), head, rows)
+    return Drawing(", ".join(counts), head, rows, seen_by=model.node)
 
 
 def _member_order(name: str, own_name: str) -> Callable[[Member], tuple[object, ...]]:
@@ -283,7 +291,7 @@ def gates(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     states = Counter(gate.state for gate in model.gates)
     counts = [f"{modes[it]} held {it}" for it in (OPEN, CLOSED) if modes[it]]
     counts += [f"{states[it]} {it}" for it in _GATE_RANK if states[it]]
-    return Drawing(", ".join(counts), head, rows)
+    return Drawing(", ".join(counts), head, rows, seen_by=model.node)
 
 
 def _mode(gate: Gate) -> Part:
@@ -328,10 +336,10 @@ def _gate_order(name: str, model: Model) -> Callable[[Gate], tuple[object, ...]]
 
 
 def events(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
-    """The events, the newest last."""
+    """The events, the newest last: the time, the recording node, a phrase and the path."""
     if model.has_stream is False:
         why = model.no_events_reason
-        return Drawing(NO_EVENTS, None, fixed([line((why, "dim"))]))
+        return Drawing(f"{model.node} has no event stream", None, fixed([line((why, "dim"))]))
     if not model.events:
         waiting = "no events yet" if model.has_stream else ""
         return Drawing("", None, fixed([line((waiting, "dim"))]))
@@ -339,36 +347,35 @@ def events(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     chosen = model.events
     if wanted:
         chosen = tuple(each for each in chosen if matches(wanted, _event_words(each, model, ui)))
-    paths = {it.path for it in model.replicas.deliveries} if model.replicas else set()
-    path_width = max(len(path_words(it)) for it in (LOCAL, *paths))
+    names = {_recorder(event, model) for event in model.events}
+    name_width = min(max(map(width_of, names)), RECORDER_WIDTH_MAX)
 
-    def path(event: Event) -> Part:
-        found = model.path_of(event)
-        return path_words(found), path_style(found)
+    def drawn(event: Event) -> Line:
+        recorder = fit(_recorder(event, model), name_width, ui.glyphs)
+        phrase = _phrase(event, ui), _EVENT_STYLES.get(event.type, "plain")
+        text = line((f"{clock(event.at_ms)} {recorder}  ", "dim"), phrase)
+        if not (path := model.path_of(event)):
+            return text
+        return sided(text, line((path_words(path), path_style(path))), width, ui.glyphs)
 
-    columns: tuple[Column[Event], ...] = (
-        Column("time", 8, lambda e: (clock(e.at_ms), "dim")),
-        Column("type", 15, lambda e: (e.type, _EVENT_STYLES.get(e.type, "plain"))),
-        Column("plate", 10, lambda e: plate_shown(e.plate, ui) if e.plate else "", from_width=36),
-        Column("gate", 4, lambda e: "" if e.gate is None else str(e.gate), right=True),
-        *([Column("path", path_width, path)] if model.replicas else []),
-        Column("what", 0, lambda e: (_what(e, ui), "dim")),
-    )
-    _, rows = table(columns, chosen, width, ui.glyphs)
+    rows = Rows(len(chosen), lambda start, stop: list(map(drawn, chosen[start:stop])))
     summary = f"{model.events_missed} missed" if model.events_missed else ""
-    return Drawing(summary, None, rows, 0 if wanted else model.events_before, start=rows.total)
+    first = 0 if wanted else model.events_before
+    return Drawing(summary, None, rows, first, start=rows.total, seen_by=model.node)
 
 
-def _what(event: Event, ui: Ui) -> str:
-    # The details of a car may name its plate again.
-    detail = "" if ui.masked and event.plate else event.detail
-    return ": ".join(filter(None, (event.member, detail)))
+def _recorder(event: Event, model: Model) -> str:
+    return model.node if event.type.startswith(_ABOUT_A_MEMBER) else event.member or model.node
+
+
+def _phrase(event: Event, ui: Ui) -> str:
+    return event.masked_phrase if ui.masked else event.phrase
 
 
 def _event_words(event: Event, model: Model, ui: Ui) -> tuple[object, ...]:
     """The values that the filter searches. They exclude masked plates."""
-    plate = plate_shown(event.plate, ui) if event.plate else None
-    return (event.type, plate, event.gate, path_words(model.path_of(event)), _what(event, ui))
+    path = path_words(model.path_of(event))
+    return event.type, _recorder(event, model), _phrase(event, ui), path
 
 
 # --- stays ---------------------------------------------------------------------------------------
@@ -377,7 +384,7 @@ def _event_words(event: Event, model: Model, ui: Ui) -> tuple[object, ...]:
 def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """The cars that have been inside longest."""
     if model.stays is None:
-        why = "this daemon is too old to list them" if model.lists_stays is False else ""
+        why = f"{model.node} is too old to list them" if model.lists_stays is False else ""
         return Drawing("", None, fixed([line((why, "dim"))]))
     names = {gate.gate: gate.name for gate in model.gates}
 
@@ -397,7 +404,7 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("gate", 0, lambda s: f"{s.gate} {names.get(s.gate, '')}", from_width=38),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
-    return Drawing("the longest", head, rows)
+    return Drawing("the longest", head, rows, seen_by=model.node)
 
 
 def _weekday_time(wall_s: float, now: Moment) -> str:

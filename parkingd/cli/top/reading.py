@@ -16,7 +16,7 @@ from itertools import cycle
 from types import UnionType
 from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin, get_type_hints
 
-from parkingd.cli.text.event_words import detail_of
+from parkingd.cli.top.phrases import phrase_of
 from parkingd.formats.documents.last_day import LastDay
 from parkingd.formats.documents.printable import printable
 
@@ -38,8 +38,8 @@ class Event:
     plate: str | None
     gate: int | None
     member: str | None
-    detail: str
-    """The other fields of the event, as text."""
+    phrase: str
+    masked_phrase: str
     dot: tuple[str, int] | None = None
     """The replicated event that this line reports."""
 
@@ -106,7 +106,8 @@ def read_traffic(day: LastDay, now_ms: int) -> Traffic:
 def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:
     """One event. An event without a readable time gets the time of its arrival."""
     at_ms = read_time_ms(item.get("time"), arrived_ms)
-    event = read(Event, {**item, "at_ms": at_ms, "detail": detail_of(item), "dot": None})
+    phrases = {"phrase": phrase_of(item), "masked_phrase": phrase_of(item, is_masked=True)}
+    event = read(Event, {**item, "at_ms": at_ms, **phrases, "dot": None})
     match item.get("dot"):
         case [str(replica), int(seq)]:
             return replace(event, dot=(replica, seq))

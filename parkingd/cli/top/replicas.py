@@ -1,15 +1,15 @@
 """The panel of the replicas: their version vectors, how events arrive, and what is kept. Pure.
 
-The title and the rows come from one answer of the daemon, so they cannot disagree. A daemon before
+The title and the rows come from one list of replicas, so they cannot disagree. A daemon before
 0.5.0 has no version vectors to show, and the panel then groups the nodes by their state checksums.
 """
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from parkingd.cli.text import replica_words as words
-from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.ink import Line, Part, line, width_of
 from parkingd.cli.top.model import UNKNOWN, Model, Moment
 from parkingd.cli.top.panels import Drawing, do_checksums_differ, fixed, matches, path_style
@@ -17,13 +17,13 @@ from parkingd.cli.top.ui import Panel, Ui
 from parkingd.cli.top.vectors import vectors
 from parkingd.client.answers import ReplicaList
 
-LABEL_WIDTH: Final = 10
+GROUP_WIDTH: Final = 10
 
 BRIEF_FROM_WIDTH: Final = 80
 """From this width the log and the tombstones share a line, unless the panel has the focus."""
 
 RECENT_S: Final = 60.0
-"""How long the title and a colour show that events have arrived by a repair instead of a push."""
+"""How long a colour shows that events have arrived by a repair instead of a push."""
 
 NAMES_MAX: Final = 3
 """The maximum number of members that are named in the line of the log, and in that of the
@@ -35,12 +35,12 @@ DELIVERIES_MAX: Final = 50
 
 def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """A row for each node."""
-    if model.lost is not None or model.is_stale(now, ui.interval_s):
-        return Drawing(UNKNOWN, None, fixed([]))
     answer = model.replicas
+    if model.lost is not None or model.is_stale(now, ui.interval_s):
+        return _last_known(model, ui, width)
     if answer is None or not answer.items:
         return _groups_of_checksums(model, ui)
-    table = vectors(answer, width, ui.glyphs)
+    table = vectors(answer, model.cars, width, ui.glyphs)
     wanted = ui.filter_of(Panel.REPLICAS)
     chosen = [
         (row, drawn)
@@ -51,7 +51,7 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     if table.legend:
         foot.append(line((table.legend, "dim")))
     return Drawing(
-        _summary(answer, model),
+        words.headline(answer, model.isolations()),
         table.head,
         fixed([drawn for _, drawn in chosen]),
         start=next((at for at, (row, _) in enumerate(chosen) if not words.is_well(row)), 0),
@@ -60,17 +60,17 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     )
 
 
-def _summary(answer: ReplicaList, model: Model) -> str:
-    headline = words.headline(answer, model.isolated_s)
-    repairs = [it for it in answer.deliveries if it.path not in ("push", "etcd")]
-    if not repairs or repairs[-1].age_s > RECENT_S or not all(map(words.is_well, answer)):
-        return headline
-    path, age = words.path_words(repairs[-1].path), ago(repairs[-1].age_s)
-    return f"{headline}; caught up by {path} {age} ago"
+def _last_known(model: Model, ui: Ui, width: int) -> Drawing:
+    """The vectors of the last answer, without states, while the watched node does not respond."""
+    if not model.replicas:
+        return Drawing(UNKNOWN, None, fixed([]))
+    rows = (replace(row, state=UNKNOWN, age_s=None, missing={}) for row in model.replicas)
+    table = vectors(replace(model.replicas, items=tuple(rows)), {}, width, ui.glyphs)
+    return Drawing(f"as last seen by {model.node}", table.head, fixed(table.rows))
 
 
-def _labelled(label: str, *parts: Part) -> Line:
-    return line((label.ljust(LABEL_WIDTH), "dim"), *parts)
+def _labelled(answer: ReplicaList, verb: str, *parts: Part) -> Line:
+    return line((words.label(answer, verb), "dim"), *parts)
 
 
 def _received(answer: ReplicaList) -> Line:
@@ -78,16 +78,16 @@ def _received(answer: ReplicaList) -> Line:
     parts: list[Part] = []
     for path, text in words.received(answer).items():
         parts += [(text, path_style(path) if path in recent else "plain"), ", "]
-    return _labelled("received", *parts[:-1])
+    return _labelled(answer, "received", *parts[:-1])
 
 
 def _kept(answer: ReplicaList, width: int, *, is_brief: bool) -> list[Line]:
     if is_brief and width >= BRIEF_FROM_WIDTH:
         together = ", ".join(words.kept(answer, names_max=1))
-        fits = LABEL_WIDTH + width_of(together) <= width
-        return [_labelled("kept", together if fits else words.kept_briefly(answer))]
+        fits = width_of(words.label(answer) + together) <= width
+        return [_labelled(answer, "keeps", together if fits else words.kept_briefly(answer))]
     log, tombstones = words.kept(answer, NAMES_MAX)
-    return [_labelled("kept", log), _labelled("", tombstones)]
+    return [_labelled(answer, "keeps", log), _labelled(answer, "", tombstones)]
 
 
 def _traffic(model: Model) -> list[Line]:
@@ -95,14 +95,15 @@ def _traffic(model: Model) -> list[Line]:
     if events is None or received is None or sent is None:
         return []
     text = f"{events:.1f} events/s in, {received / 1_000:.1f} KB/s in, {sent / 1_000:.1f} KB/s out"
-    return [_labelled("traffic", text)]
+    return [line((f"{model.node}'s traffic ", "dim"), text)]
 
 
 def _deliveries(answer: ReplicaList) -> list[Line]:
     """The ranges of events that have arrived, the latest first."""
     return [
         _labelled(
-            "" if at else "latest",
+            answer,
+            "" if at else "last got",
             (f"{words.age_words(delivery.age_s):<9}", "dim"),
             (words.delivery_words(delivery), path_style(delivery.path)),
         )
@@ -125,7 +126,7 @@ def _groups_of_checksums(model: Model, ui: Ui) -> Drawing:
         groups.append(("silent", "warn", "-" * 8, model.silent))
     rows = [
         line(
-            (f"{len(nodes)} {kind}".ljust(LABEL_WIDTH), style),
+            (f"{len(nodes)} {kind}".ljust(GROUP_WIDTH), style),
             (f"{checksum[:8]} ", "dim"),
             ", ".join(nodes),
         )
@@ -138,5 +139,5 @@ def _groups_of_checksums(model: Model, ui: Ui) -> Drawing:
         summary = f"{len(model.silent)} silent"
     else:
         summary = f"all {sum(len(group.nodes) for group in model.groups)} equal"
-    note = line(("this daemon is too old to show version vectors", "dim"))
+    note = line((f"{model.node} is too old to show version vectors", "dim"))
     return Drawing(summary, None, fixed(rows), foot=[*_traffic(model), note])

@@ -67,6 +67,8 @@ class Ui:
     """The first visible row of each scrolled panel. Without an entry, the events panel follows the
     newest event."""
     glyphs: Glyphs = UNICODE
+    gives_advice: bool = True
+    """False in the demo, whose faults are deliberate and end by themselves."""
     ended: bool = False
 
     def filter_of(self, panel: Panel) -> str:

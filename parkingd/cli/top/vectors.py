@@ -11,7 +11,7 @@ The table has the first of these forms that fits:
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.text import replica_words as words
@@ -50,34 +50,40 @@ class _Column(NamedTuple):
         return max(self.width_min, width_of(self.title), *map(_width, self.cells))
 
 
-def vectors(replicas: ReplicaList, width: int, glyphs: Glyphs) -> Vectors:
-    """The table for a panel of this width."""
+def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int, glyphs: Glyphs) -> Vectors:
+    """The table for a panel of this width. ``cars``: by node, the cars that it counts inside."""
+    counts = [[str(cars.get(row.name, "?"))] for row in replicas]
+    inside = [_Column("CARS", counts, right=True)] if cars else []
     state = _Column("STATE", [[_state(row)] for row in replicas], STATE_WIDTH_MIN)
     age = _Column("AS OF", [[_age(row)] for row in replicas], AGE_WIDTH_MIN)
     checksum = _Column(
-        "ROOT", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8
+        "CHECKSUM", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8
     )
     names = _Column(CORNER, [[_mark(row, replicas), (row.name, "strong")] for row in replicas])
     numbered = _numbered_names(replicas, glyphs)
     by_name = [_seqs(it, words.origin_title(it, replicas), replicas) for it in replicas.origins]
     by_number = [_seqs(it, _short_title(it, replicas), replicas) for it in replicas.origins]
     forms = (
-        ([names, *by_name, state, age, checksum], 2, ""),
-        ([names, *by_name, state, age], 2, ""),
-        ([names, *by_name, state, age], 1, ""),
-        ([numbered, *by_number, state, age], 1, _legend("each column is an origin", replicas)),
+        ([names, *by_name, state, *inside, age, checksum], 2, ""),
+        ([names, *by_name, state, *inside, age], 2, ""),
+        ([names, *by_name, state, *inside, age], 1, ""),
+        (
+            [numbered, *by_number, state, *inside, age],
+            1,
+            _legend("each column is an origin", replicas),
+        ),
     )
     for columns, gap, legend in forms:
         if _total_width(columns, gap) <= width:
             return _drawn(columns, gap, legend)
-    return _lacks_only(replicas, numbered, state, width, glyphs)
+    return _lacks_only(replicas, numbered, [state, *inside], width, glyphs)
 
 
 def _lacks_only(
-    replicas: ReplicaList, names: _Column, state: _Column, width: int, glyphs: Glyphs
+    replicas: ReplicaList, names: _Column, states: Sequence[_Column], width: int, glyphs: Glyphs
 ) -> Vectors:
     ages = [[(text.removesuffix(" ago"), style)] for text, style in map(_age, replicas)]
-    after = [state, _Column("AGE", ages, right=True)]
+    after = [*states, _Column("AGE", ages, right=True)]
     lacks = {origin: _lacks(origin, replicas, glyphs) for origin in replicas.origins}
     before = [names, _own(replicas, str)]
     if _total_width([*before, *lacks.values(), *after], 1) > width:
@@ -110,7 +116,7 @@ def _seqs(origin: str, title: str, replicas: ReplicaList) -> _Column:
     for row, lack in zip(replicas, lacks, strict=True):
         style = "strong" if row.name == origin else "plain"
         seq = str(row.vector.get(origin, "?"))
-        is_old = row.member_state != "alive"
+        is_old = words.is_last_known(row)
         cells.append([(seq, "dim" if is_old else style), (lack.ljust(lack_width), "warn")])
     seq_width = max(_width(cell) for cell in cells) - lack_width
     title = title.rjust(seq_width).ljust(seq_width + lack_width)
@@ -155,11 +161,11 @@ def _mark(row: Replica, replicas: ReplicaList) -> str:
 
 def _state(row: Replica) -> tuple[str, str]:
     style = "good" if words.is_well(row) else "warn"
-    return words.state_of(row), "bad" if row.state == ReplicaState.DIFFERS else style
+    return words.state_of(row, is_brief=True), "bad" if row.state == ReplicaState.DIFFERS else style
 
 
 def _age(row: Replica) -> tuple[str, str]:
-    return words.age_words(row.age_s), "dim" if row.member_state == "alive" else "warn"
+    return words.age_words(row.age_s), "warn" if words.is_last_known(row) else "dim"
 
 
 def _width(cell: Sequence[Part]) -> int:

@@ -89,7 +89,7 @@ class ControlClient:
     def __init__(self, path: Path, node: str, timeout_s: float) -> None:
         """Unlike `connect`, the constructor does not check that a daemon is running."""
         self.node = node
-        self._path = path
+        self.path = path
         self._timeout_s = timeout_s
         self._has_lock = lock_path(path).exists()
         self._next_id = 1
@@ -178,7 +178,7 @@ class ControlClient:
         afterwards, a daemon's last reply may still be in transit when its lock is released."""
         if self._connection.is_established:
             return self._connection.has_ended
-        return self._has_lock and lock_holder(self._path) is None
+        return self._has_lock and lock_holder(self.path) is None
 
     def page(self, id_: int, until_s: float) -> Reply | Trouble:
         """The next page of the reply to this request."""

@@ -170,7 +170,7 @@ def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own(
             until_shown(r"n next *\n")
         until_shown("3 alive")
         window.type(b"nx")
-        until_shown("seen by (gary|harry) since larry stopped")
+        until_shown("seen by (gary|harry) since larry fell silent")
         until_shown("dead +larry")
         window.type(b"q")
         window.until(lambda: window.process.poll() is not None, "ended")

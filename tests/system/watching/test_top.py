@@ -201,7 +201,7 @@ def test_a_killed_daemon_leaves_its_last_frame_and_a_new_one_is_found(cluster: C
     with dashboard(cluster, gary) as window:
         window.until_shown("1/100", "4 served")
         gary.end(signal.SIGKILL)
-        window.until_shown("DISCONNECTED", "no daemon since", "1/100", "4 unknown")
+        window.until_shown("DISCONNECTED", "lost gary at", "1/100", "4 unknown")
         cluster.start("gary")
         window.until(lambda: "DISCONNECTED" not in window.screen.text, "it is found again")
         window.until_shown("1/100", "4 served")
@@ -220,9 +220,22 @@ def test_without_a_name_the_dashboard_goes_on_with_a_node_of_the_same_car_park(
             named.until_shown(f"seen by {first.name}")
             first.end(signal.SIGKILL)
             named.until_shown("DISCONNECTED", f"seen by {first.name}")
-        switch = f"seen by {second.name} since {first.name} stopped"
+        switch = f"seen by {second.name} since {first.name} fell silent"
         free.until_shown(switch, f"{first.name} is silent", "4 served")
         free.leave()
+
+
+def test_without_a_name_the_dashboard_leaves_a_frozen_node(cluster: Cluster) -> None:
+    gary, harry = cluster.start_all("gary", "harry")
+    with dashboard(cluster, None, "--runtime-dir", str(gary.control.parent.parent)) as window:
+        window.until_shown("all 2 equal", "seen by")
+        first, second = (gary, harry) if "seen by gary" in window.screen.text else (harry, gary)
+        with frozen(first):
+            window.until_shown(f"{first.name} is silent", f"{second.name} received", "4 served")
+            second.read("track", "LATER1", 1)
+            window.type(b"/LATER1\r")
+            window.until_shown("LATER1 entered")
+        window.leave()
 
 
 def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> None:
@@ -232,11 +245,15 @@ def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> Non
         larry.read("isolate", "10m")
         gary.read("track", "HERE1", 1)
         larry.read("track", "THERE1", 2)
-        window.until_shown("larry is isolated", "and lacks", "for larry", "1/100")
+        window.until_shown("larry is isolated", "; gary lacks", "CARS", "for larry", "1/100")
+        both = r"larry is isolated and lacks \d+; gary lacks \d+ "
+        until(lambda: re.search(both, ctl(cluster, larry, "top", "--once").out), "larry shows both")
+        with frozen(larry):
+            window.until_shown("larry is silent and lacks at most")
         larry.read("isolate", "off")
         window.until_shown("all 2 equal", "2/100")
         window.type(b"/THERE1\r")
-        path = r"THERE1 +2 +(anti-entropy|gap repair)"
+        path = r"THERE1 entered at gate 2 .* (anti-entropy|gap repair)"
         window.until(lambda: re.search(path, window.screen.text), "the car has its path")
         window.leave()
 

@@ -40,7 +40,7 @@ def silent(second: float, silent_s: float) -> Message:
 
 def test_a_healthy_cluster_has_no_concerns() -> None:
     line = first_line(folded(polled(1, inside=3)))
-    assert line.startswith("97 of 100 spaces free · all is well ")
+    assert line.startswith("gary: 97 of 100 spaces free · all is well ")
     assert " OK " in line
 
 
@@ -104,7 +104,7 @@ def test_briefly_differing_checksums_are_not_a_concern() -> None:
 def test_overbooking_needs_an_operator() -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
     line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
-    assert line.startswith("full, 3 cars more than spaces · see below ")
+    assert line.startswith("gary: full, 3 cars more than spaces · see below ")
 
 
 def warned(*rows: tuple[str, str, str], **more: Any) -> Model:
@@ -119,14 +119,22 @@ def test_a_remedy_that_two_warnings_share_is_shown_once_below_them() -> None:
     first, *details = (it.plain.strip() for it in header(model, Ui(), 80, moment(100)))
     assert " CRITICAL " in first
     assert "DEGRADED" not in first
-    assert details == ["a; b", "Plug it in."]
+    assert details == ["gary reports: a; b", "Plug it in."]
+
+
+@pytest.mark.slow
+def test_a_warning_names_its_node_and_has_no_remedy_in_the_demo() -> None:
+    model = warned(("isolated", "this node is isolated", "Upgrade this node."))
+    for ui, remedy in ((Ui(), ["Upgrade gary."]), (Ui(gives_advice=False), [])):
+        _, *details = (it.plain.strip() for it in header(model, ui, 80, moment(100)))
+        assert details == ["gary is isolated", *remedy]
 
 
 def test_the_smallest_window_keeps_its_panels_below_a_long_warning() -> None:
     model = warned(("lane_down", "fault " * 40, "remedy " * 40))
     frame = compose(model, Ui(), Size(WIDTH_MIN, HEIGHT_MIN), moment(100))
     lines = [it.plain for it in frame.lines]
-    assert [it.split()[0] for it in lines[1:5]] == ["fault", "fault", "remedy", "remedy"]
+    assert [it.split()[0] for it in lines[1:5]] == ["gary", "fault", "remedy", "remedy"]
     assert lines[4].endswith("…")
     assert "events" in lines[-4].lower()
 
@@ -134,5 +142,5 @@ def test_the_smallest_window_keeps_its_panels_below_a_long_warning() -> None:
 def test_an_isolation_hides_the_remedy_for_a_member_but_no_critical_warning() -> None:
     rows = ("lane_down", "a", "Plug it in."), ("member_missing", "b", "Replace it.")
     _, text, remedy = header(warned(*rows, isolated_s=30.0), Ui(), 100, moment(100))
-    assert text.plain.startswith("a; gary is isolated")
+    assert text.plain.startswith("gary reports: a; gary is isolated")
     assert remedy.plain.strip() == "Plug it in."

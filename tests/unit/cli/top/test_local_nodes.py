@@ -26,7 +26,7 @@ class StatusDaemon(StandIn):
 
 @pytest.fixture
 def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[..., Path]]:
-    for limit in ("STATUS_WAIT_S", "ISOLATION_WAIT_S"):
+    for limit in ("STATUS_WAIT_S", "SIDE_WAIT_S"):
         monkeypatch.setattr(f"parkingd.cli.top.local_nodes.{limit}", 60.0)
     daemons = []
 
@@ -62,8 +62,9 @@ def test_a_named_node_has_no_successor(tmp_path: Path, start) -> None:
     assert LocalNodes(gary).socket() == gary
 
 
-def test_only_the_given_members_are_asked_for_their_isolation(start) -> None:
+def test_only_the_given_members_of_the_same_car_park_are_sides(start) -> None:
     nodes = LocalNodes(start("gary", isolated_s=5.0))
-    start("harry")
+    nodes.lot = "aa"
+    start("harry", lot="bb")
     start("larry", isolated_s=20.0)
-    assert nodes.isolated_s(["harry", "larry", "remote"]) == {"larry": 20.0}
+    assert [it.status.isolated_s for it in nodes.sides(["harry", "larry", "remote"])] == [20.0]

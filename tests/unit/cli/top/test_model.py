@@ -154,9 +154,9 @@ def test_a_daemon_counts_as_having_no_event_stream_until_it_sends_events() -> No
     ],
     ids=str,
 )
-def test_an_event_shows_its_other_fields_as_detail(more: Document, detail: str) -> None:
+def test_an_unknown_event_shows_its_fields(more: Document, detail: str) -> None:
     event = read_event({"seq": 7, "type": "x", "member": "joe"} | more, 5)
-    assert (event.seq, event.member, event.detail, event.at_ms) == (7, "joe", detail, 5)
+    assert (event.seq, event.member, event.phrase, event.at_ms) == (7, "joe", f"x: {detail}", 5)
 
 
 # --- loss ----------------------------------------------------------------------------------------

@@ -85,13 +85,13 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
     assert ("last hour" in shown) == (size.height >= 32)
-    assert "harry is silent and lacks 2" in shown
+    assert "harry is silent and lacks at most 2" in shown
     assert "q quit" in shown
 
 
 def test_80x24_shows_the_main_columns_and_all_of_a_small_cluster() -> None:
     shown = text(demo_model())
-    for word in ("STATE", "NAME", "HEARD", "GATES", "ROOT", "OWNER", "LAST CAR"):
+    for word in ("STATE", "NAME", "HEARD", "GATES", "CHECKSUM", "OWNER", "LAST CAR"):
         assert word in shown, word
     for word in (
         "out HDX2204 18s",
@@ -99,7 +99,7 @@ def test_80x24_shows_the_main_columns_and_all_of_a_small_cluster() -> None:
         "gary → larry",
         "8b7fdcc7",
         "5d31c20a",
-        "gate_released",
+        "handed over",
         "ABC123",
     ):
         assert word in shown, word
@@ -110,7 +110,7 @@ def test_a_small_window_shows_the_day_and_the_longest_stays_when_focused() -> No
     for word in ("103/100", "last hour", "24 hours", "18:00"):
         assert word in lot, word
     stays = text(demo_model(), ui=Ui(focus=Panel.STAYS))
-    for word in ("6 Stays", "BMW3310", "3 d 3 h", "3 served", "gate_released"):
+    for word in ("6 Stays", "BMW3310", "3 d 3 h", "3 served", "handed over"):
         assert word in stays, word
     assert "4 Replicas" not in stays
     maximised = text(demo_model(), ui=Ui(focus=Panel.STAYS, maximised=True))
@@ -212,7 +212,7 @@ def test_a_disconnection_keeps_the_last_frame_and_shows_its_time() -> None:
     frame = compose(after(demo_model(), Lost(NOW, "gary stopped")), Ui(), SMALL, later)
     lines = [each.plain.rstrip() for each in frame.lines]
     assert "DISCONNECTED" in lines[0]
-    assert lines[1].startswith(f"no daemon since {clock(NOW.wall_ms)}, 12s ago: gary stopped")
+    assert lines[1].startswith(f"lost gary at {clock(NOW.wall_ms)}, 12s ago: gary stopped")
     live = drawn(demo_model())
     assert (lines[3:5], lines[-3:-1]) == (live[5:7], live[-3:-1])
 
@@ -229,7 +229,7 @@ def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
 def test_a_daemon_without_events_is_reported_and_the_other_panels_work() -> None:
     model = replace(quiet(), events=(), last_cars={})
     shown = text(after(model, NoEventStream(NOW, "no verb 'watch'")))
-    assert "this daemon has no event stream" in shown
+    assert "gary has no event stream" in shown
     assert "net changes" in shown
     assert "42/100" in shown
 
@@ -237,7 +237,7 @@ def test_a_daemon_without_events_is_reported_and_the_other_panels_work() -> None
 def test_a_frame_is_drawn_before_the_first_response() -> None:
     shown = text(Model())
     assert "waiting for the daemon" in shown
-    assert "no lot yet" in shown
+    assert "no lot yet" not in shown
 
 
 # --- choices -------------------------------------------------------------------------------------
@@ -254,7 +254,7 @@ def test_masked_plates_appear_nowhere() -> None:
 def test_a_masked_plate_is_not_in_the_details_of_its_event_either() -> None:
     item = {"seq": 999, "type": "corrected", "plate": "NEW128", "was": "OLD123", "member": "joe"}
     model = after(demo_model(), EventPage(NOW, (item,)))
-    assert "was OLD123" in text(model)
+    assert "from OLD123" in text(model)
     masked = text(model, ui=Ui(masked=True))
     assert "OLD123" not in masked
     assert "corrected" in masked
@@ -270,7 +270,7 @@ def test_a_filter_keeps_matching_rows_and_is_shown_in_the_title() -> None:
     lines = drawn(demo_model(), ui=ui)
     assert "/overb" in lines[2]
     assert [" ".join(row.split()) for row in lines[3:-1] if row] == [
-        "13:15:20 warning gary: overbooked by 3"
+        "13:15:20 gary warning: overbooked by 3"
     ]
 
 
@@ -306,7 +306,7 @@ def test_a_scroll_position_beyond_the_end_shows_the_end() -> None:
 def test_events_follow_the_newest_unless_scrolled() -> None:
     model = demo_model()
     size = Size(80, 24)
-    assert "gate_released" in text(model, size)
+    assert "handed over" in text(model, size)
     standing = Ui(tops={Panel.EVENTS: 2})
     before = drawn(model, size, standing)[-3:-1]
     item = {"seq": 999, "type": "entered", "plate": "NEW1", "gate": 1}

@@ -10,12 +10,14 @@ from typing import Any
 import pytest
 
 from parkingd.cli.text.render import as_table, as_tsv
+from parkingd.cli.top.concerns import Concern
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.layout import Size
-from parkingd.cli.top.model import Compared, Model, Replicated, after
+from parkingd.cli.top.model import Compared, Lost, Model, Replicated, after
 from parkingd.cli.top.reading import read
+from parkingd.cli.top.sides import Side, combined
 from parkingd.cli.top.ui import Panel, Ui
-from parkingd.client.answers import ReplicaList
+from parkingd.client.answers import ReplicaList, Status
 from parkingd.formats.documents.document_values import envelope
 from tests.unit.cli.top.frames import drawn, text
 from tests.unit.cli.top.polls import moment, polled
@@ -45,8 +47,8 @@ def cut_off(missing: dict[str, int]) -> dict[str, Any]:
     return {"member_state": "dead", "state": "behind", "age_s": 14.2, "missing": missing}
 
 
-def showing(document: dict[str, Any], **isolated_s: float) -> Model:
-    return after(demo_model(), Replicated(NOW, read(ReplicaList, document), isolated_s))
+def showing(document: dict[str, Any]) -> Model:
+    return after(demo_model(), Replicated(NOW, read(ReplicaList, document)))
 
 
 def words(model: Model, size: Size = Size(80, 24), ui: Ui | None = None) -> list[str]:  # noqa: B008
@@ -59,24 +61,24 @@ PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry"
 def test_the_default_view_at_80x24_shows_a_partition() -> None:
     lines = words(showing(PARTITION))
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
-    assert "larry is silent and lacks 3" in lines[first]
+    assert "larry is silent and lacks at most 3" in lines[first]
     assert lines[first + 1 : first + 7] == [
-        "NODE \\ ORIGIN gary harry larry STATE AS OF ROOT",
+        "NODE \\ ORIGIN gary harry larry STATE AS OF CHECKSUM",
         "* gary 20 20 20 current now abababab",
         "harry 20 20 20 current now abababab",
-        "larry 18 -2 19 -1 20 lacks 3 14s ago abababab",
-        "received push 40, gap repair 2, anti-entropy 3, snapshot 0",
-        "kept 3 log events, 45000 tombstones; waiting for larry",
+        "larry 18 -2 19 -1 20 lacks <=3 14s ago abababab",
+        "gary received push 40, gap repair 2, anti-entropy 3, snapshot 0",
+        "gary keeps 3 log events, 45000 tombstones; waiting for larry",
     ]
     assert "45000 tombstones (1000+ wait for larry)" in words(showing(PARTITION), ui=CHOSEN)
 
 
-def test_the_title_names_a_recent_healing() -> None:
+def test_a_delivery_is_listed_under_its_receiver_and_not_in_the_title() -> None:
     healed = {"origin": "larry", "replica": "larry", "first": 8, "last": 9, "path": "anti_entropy"}
-    for age_s, title in ((4.0, "all 2 equal; caught up by anti-entropy 4s ago"), (99.0, "equal ─")):
-        model = showing(answer(["gary", "larry"]) | {"deliveries": [healed | {"age_s": age_s}]})
-        assert title in text(model)
-        assert "larry 8-9 by anti-entropy" in text(model, ui=replace(CHOSEN, maximised=True))
+    model = showing(answer(["gary", "larry"]) | {"deliveries": [healed | {"age_s": 4.0}]})
+    assert "all 2 equal ─" in text(model)
+    lines = words(model, ui=replace(CHOSEN, maximised=True))
+    assert "gary last got 4s ago larry 8-9 by anti-entropy" in lines
 
 
 ROWS = [
@@ -103,10 +105,11 @@ def test_each_event_has_its_path_and_can_be_found_by_it() -> None:
     ui = Ui(maximised=True)
     lines = "\n".join(words(demo_model(), ui=ui))
     for line in (
-        "ABC123 1 local",
-        "ABC123 3 anti-entropy",
-        "SWR1860 2 gap repair",
-        "ERB404 2 push",
+        "gary ABC123 admitted at gate 1 local",
+        "harry ABC123 entered at gate 3 (track) anti-entropy",
+        "larry SWR1860 left at gate 2 after 13m gap repair",
+        "larry ERB404 left at gate 2 after 49m push",
+        "gary harry suspected: no heartbeats",
     ):
         assert line in lines
     found = words(demo_model(), ui=replace(ui, filters={Panel.EVENTS: "gap"}))[3:-1]
@@ -120,8 +123,8 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
     lines = words(model, size, CHOSEN)
     shown = "\n".join(lines)
     for name in TEN:
-        assert re.search(rf"{name} .*(current|lacks 3112)", shown), name
-    (behind,) = (each for each in lines if re.search("lacks 3112 14s", each))
+        assert re.search(rf"{name} .*(current|lacks <=3112)", shown), name
+    (behind,) = (each for each in lines if re.search("lacks <=3112 14s", each))
     assert len(re.findall(r"[ -]345 ", behind.replace(" ", "  "))) == 9
     for phrase in ("old: 312 former ids", "push 40", "1000+ wait for parkingd-7"):
         assert phrase in shown
@@ -130,14 +133,14 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
 
 def test_the_default_view_of_ten_nodes_shows_the_one_that_is_behind() -> None:
     model = showing(answer(TEN, **{TEN[7]: cut_off({TEN[0]: 5})}))
-    assert re.search(r"8 parkingd-7 .* lacks 5", text(model))
+    assert re.search(r"8 parkingd-7 .* lacks <=5", text(model))
 
 
 def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
     names = [f"node-{number:02}" for number in range(30)]
     model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
     shown = text(model, ui=CHOSEN)
-    assert re.search(r"node-01 .* 77 lacks 77", shown)
+    assert re.search(r"node-01 .* 77 lacks <=77", shown)
     assert re.search(r"\d+ origins do not fit", shown)
 
 
@@ -150,14 +153,79 @@ def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
     digest = {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary", "harry", "larry"]}]}
     lines = words(after(demo_model(), Compared(NOW, digest)))
     assert "3 equal abababab gary, harry, larry" in lines
-    assert "this daemon is too old to show version vectors" in lines
+    assert "gary is too old to show version vectors" in lines
 
 
-def test_the_isolation_of_a_local_member_is_named() -> None:
-    lines = words(showing(PARTITION, larry=27.5))
+TRIO = ["gary", "harry", "larry"]
+
+
+def side(node: str, cars: int, vectors: str, ids: str = "g h l", **status: Any) -> Side:
+    """One node's answer while larry is cut off. ``vectors``: the rows, separated by commas. A
+    fourth column has the old ids."""
+    origins = [*TRIO, "(old)"]
+    rows = [dict(zip(origins, map(int, it.split()), strict=False)) for it in vectors.split(",")]
+    changes = {}
+    for name, id_, vector in zip(TRIO, ids.split(), rows, strict=True):
+        lacks = {it: max(row[it] for row in rows) - seq for it, seq in vector.items()}
+        is_reached = (name == "larry") == (node == "larry")
+        changes[name] = {"vector": vector, "replica": id_, "root": f"{sum(vector.values()):08}"}
+        changes[name] |= {} if is_reached else cut_off({it: n for it, n in lacks.items() if n})
+    document = answer(TRIO, len(rows[0]) - 3, **changes) | {"node": node}
+    status |= {"node": node, "lot": {"inside": cars}}
+    return Side(read(Status, status), read(ReplicaList, document))
+
+
+GARY, HARRY = (side(name, 2, "8 5 10, 8 5 10, 6 4 10") for name in TRIO[:2])
+LARRY = side("larry", 7, "6 4 10, 6 4 10, 7 4 14", isolated_s=27.5)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("sides", [(GARY, LARRY), (LARRY, GARY, HARRY)], ids=["gary", "larry"])
+def test_a_partition_looks_the_same_from_both_sides(sides: tuple[Side, ...]) -> None:
+    model = after(demo_model(), Replicated(NOW, sides[0].replicas, sides))
+    lines = [each.removeprefix("* ") for each in words(model)]
     assert "larry cut off" in lines[0]
     assert lines[1].startswith("larry is isolated for another 27s")
-    assert any("larry is isolated (27s left) and lacks 3" in each for each in lines)
+    first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
+    assert "larry is isolated and lacks 2; gary and harry lack 4" in lines[first]
+    assert lines[first + 1 : first + 5] == [
+        "NODE \\ ORIGIN gary harry larry STATE CARS AS OF CHECKSUM",
+        "gary 8 5 10 -4 lacks 4 2 now 00000023",
+        "harry 8 5 10 -4 lacks 4 2 now 00000023",
+        "larry 7 -1 4 -1 14 lacks 2 7 now 00000025",
+    ]
+
+
+@pytest.mark.slow
+def test_a_new_replica_id_on_one_side_is_not_compared_with_the_former_one() -> None:
+    gary, harry = (side(it, 2, "8 3 10 5, 8 3 10 5, 6 0 10 4", "g new l") for it in TRIO[:2])
+    for sides in ((gary, LARRY), (LARRY, gary, harry)):
+        both = combined(sides[0].replicas, sides)
+        assert (both.origins, both.old_ids) == ((*TRIO, "(old)"), 1)
+        assert [(list(row.vector.values()), row.missing) for row in both] == [
+            ([8, 3, 10, 5], {"larry": 4}),
+            ([8, 3, 10, 5], {"larry": 4}),
+            ([7, 0, 14, 4], {"gary": 1, "harry": 3, "(old)": 1}),
+        ]
+
+
+@pytest.mark.slow
+def test_a_node_that_responds_nowhere_keeps_an_upper_bound_and_lacks_no_own_event() -> None:
+    model = after(demo_model(), Replicated(NOW, LARRY.replicas, (LARRY, GARY)))
+    assert "harry 6 -2 5 10 -4 lacks <=6 ? 14s ago -" in words(model)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("height", [19, 24], ids=["demo", "top"])
+def test_three_replicas_are_shown_below_the_longest_warning_and_without_a_daemon(
+    height: int,
+) -> None:
+    warning = Concern("key", "fault " * 40, "", "remedy " * 40, grace_s=0.0)
+    model = replace(showing(PARTITION), status_concerns=(warning,))
+    for each in (model, after(model, Lost(NOW, "gary stopped"))):
+        shown = text(each, Size(80, height))
+        assert re.findall(r"^[* ] (\w+) +\d\d ", shown, re.MULTILINE) == TRIO
+    assert "Replicas  as last seen by gary" in shown
 
 
 def test_the_isolation_of_the_watched_node_has_a_badge_until_it_ends() -> None:
@@ -172,23 +240,23 @@ def test_another_node_is_announced_and_does_not_inherit_the_vectors() -> None:
     poll.status["node"] = "harry"
     model = after(demo_model(), poll)
     assert model.replicas is None
-    assert drawn(model)[1] == "gary has stopped; the dashboard now watches harry"
+    assert drawn(model)[1] == "gary has fallen silent; the dashboard now watches harry"
     later = replace(model, predecessor=model.predecessor._replace(at=moment(0)))
-    assert "has stopped" not in text(later)
-    assert "seen by harry since gary stopped" in text(later)
+    assert "has fallen silent" not in text(later)
+    assert "seen by harry since gary fell silent" in text(later)
 
 
 def test_the_command_prints_the_same_figures() -> None:
     assert list(as_table(PARTITION, False)) == [
-        "larry is silent and lacks 3",
+        "larry is silent and lacks at most 3",
         "",
-        "NODE \\ ORIGIN  gary   harry  larry  STATE    AS OF    ROOT",
-        "gary           20     20     20     current  now      abababab",
-        "harry          20     20     20     current  now      abababab",
-        "larry          18 -2  19 -1  20     lacks 3  14s ago  abababab",
+        "NODE \\ ORIGIN  gary   harry  larry  STATE            AS OF    ROOT",
+        "gary           20     20     20     current          now      abababab",
+        "harry          20     20     20     current          now      abababab",
+        "larry          18 -2  19 -1  20     lacks 3 at most  14s ago  abababab",
         "",
-        "received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
-        "kept      3 log events (3 wait for larry)",
-        "          45000 tombstones (1000+ wait for larry)",
+        "gary received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
+        "gary keeps     3 log events (3 wait for larry)",
+        "               45000 tombstones (1000+ wait for larry)",
     ]
     assert list(as_tsv(PARTITION))[-1].endswith("\tgary:18,harry:19,larry:20\tgary:2,harry:1")
