@@ -105,7 +105,7 @@ def _open_connection() -> Iterator[Run]:
         (folder / "tokens").write_text("".join(f"{role} {TOKENS[role]}\n" for role in ROLES))
         for name, stand_in in (
             ("api.capacity.ThreadPoolExecutor", _SameThread),
-            ("http.shares.Pacer.wait", _no_wait),
+            ("http.pools.Pacer.wait", _no_wait),
             ("http.server.fail_request", _raise),
         ):
             stack.enter_context(patch(f"parkingd.web.{name}", stand_in))
