@@ -10,7 +10,6 @@ import http.client
 import json
 import secrets
 import signal
-import socket
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from contextlib import suppress
@@ -20,6 +19,7 @@ from typing import Any, Final
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.lane_computers import NAMES, REQUEST_S_MAX, LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.cli.demo.ports import free_port
 from parkingd.cli.top.ink import Glyphs, Line, Part, line
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
 
@@ -77,8 +77,8 @@ class Lanes(LaneComputers):
         self.pulses = self.pulses_without_one = 0
         self._found_dead_s: dict[str, float] = {}
         self._frozen: frozenset[str] = frozenset()
-        self._office_ports = {name: _free_port() for name in NAMES}
-        self._ports: dict[str, int] = {}
+        self._office_ports = {name: free_port() for name in NAMES}
+        self._ports = {name: free_port() for name in NAMES}
         self._posts = ThreadPoolExecutor(POSTS_MAX)
         self._token = secrets.token_hex(16)
         self._token_file = cluster.folder / "tokens"
@@ -86,11 +86,10 @@ class Lanes(LaneComputers):
         self._token_file.write_text(f"lane {self._token} camera\n", encoding="ascii")
 
     def start_unsynced(self, *names: str) -> None:
-        """Start these daemons, each with a free port for the cameras."""
+        """Start these daemons, each with its ports for the cameras and the office."""
         for name in names:
             self._frozen -= {name}
-            self._ports[name] = port = _free_port()
-            flags = ("--api", str(port), "--api-tokens", str(self._token_file))
+            flags = ("--api", str(self._ports[name]), "--api-tokens", str(self._token_file))
             office = ("--office", f"{HOST}:{self._office_ports[name]}")
             self._cluster.own_flags[name] = flags + office
         super().start_unsynced(*names)
@@ -216,8 +215,3 @@ class Lanes(LaneComputers):
         upper.append((state, "bad") if dead else (" cameras post to each node", "dim"))
         lower.append((f" {self.pulses:,} pulses at the relay", "dim"))
         return [line(*upper), line(*lower)]
-
-
-def _free_port() -> int:
-    with socket.create_server((HOST, 0)) as free:
-        return int(free.getsockname()[1])

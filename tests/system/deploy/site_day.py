@@ -17,9 +17,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
+from parkingd.cli.demo.ports import free_port
 from parkingd.client.control.client import ControlClient
 from tests.support.http import fetch
-from tests.support.ports import free_port
 from tools.bench.cars import GATES, ask
 from tools.bench.processes import Lot, Node, in_sync
 

@@ -14,10 +14,10 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from tests import ROOT
 from tests.support.harness import Cluster
 from tests.support.polling import TIMEOUT_S, until
-from tests.support.ports import free_port
 from tests.support.programs import WITH_PRIORITY, program_or_skip
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.upgrade.release import COMMITS, unpack

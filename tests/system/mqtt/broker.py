@@ -13,9 +13,9 @@ from typing import Any
 from paho.mqtt.client import Client
 from paho.mqtt.enums import CallbackAPIVersion
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.harness import Daemon
 from tests.support.polling import until
-from tests.support.ports import free_port
 from tests.support.programs import program_or_skip
 
 PULSE_WINDOW_S = 5.0

@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.http import fetch, json_headers
 from tests.support.markdown import blocks
 from tests.support.polling import until
-from tests.support.ports import free_port
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.mqtt.recipes import PAGES, recipe
 

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from parkingd.core.lot.device_tables import DISPLAY_KEYS, MQTT_KEYS
 from parkingd.core.lot.endpoint_tables import TLS_KEYS
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, HTTP_KEYS, MESSAGE_KEYS, RELAY_KINDS
@@ -20,7 +21,6 @@ from parkingd.formats.cameras.formats import FORMATS
 from tests.support.certificates import make_certificate
 from tests.support.http import fetch, json_headers
 from tests.support.polling import until
-from tests.support.ports import free_port
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM

@@ -8,11 +8,11 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from parkingd.protocol.api.device_refusals import CAUSES
 from tests import ROOT
 from tests.support.harness import Cluster
 from tests.support.http import fetch, json_headers
-from tests.support.ports import free_port
 from tests.system.office.attended_lot import PASSWORD
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.http import fetch, json_headers
 from tests.support.polling import until
-from tests.support.ports import free_port
 from tests.system.office.attended_lot import AttendedLot, attended_lot
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk

@@ -10,9 +10,9 @@ from base64 import b64encode
 from pathlib import Path
 from typing import Any
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.http import fetch
 from tests.support.polling import until
-from tests.support.ports import free_port
 from tests.system.net.network import Machine, run
 
 _living: set[subprocess.Popen[bytes]] = set()

@@ -16,7 +16,7 @@ from collections.abc import Coroutine
 from types import TracebackType
 from typing import Any
 
-from tests.support.ports import free_port
+from parkingd.cli.demo.ports import free_port
 
 FIRST_HOST, SECOND_HOST, CABLE_HOST = "127.0.0.2", "127.0.0.3", "127.0.0.1"
 BLOCK_BYTES = 65_536

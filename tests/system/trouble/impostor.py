@@ -13,13 +13,13 @@ from types import TracebackType
 import msgpack  # type: ignore[import-untyped]
 import zmq
 
+from parkingd.cli.demo.ports import free_port
 from parkingd.core.lot.levels import LEVEL
 from parkingd.peers.secrets.keys import derive_keys
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.messages import Hello, Message
 from tests.support.polling import TIMEOUT_S
-from tests.support.ports import free_port
 
 NAME = "mallory"
 REPLICA = 0x6B03_DE85_0000_0001

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.harness import COMMAND, Cluster, Daemon
 from tests.support.polling import until
-from tests.support.ports import free_port
 
 WATCHDOG_USEC = 1_000_000
 

@@ -11,7 +11,7 @@ from random import Random
 from threading import Thread
 from typing import Any, Final
 
-from tests.support.ports import free_port
+from parkingd.cli.demo.ports import free_port
 from tools.bench.drivers.plan import SLOW_RESPONSE_S
 
 STOP_POLL_S: Final = 0.05

@@ -8,8 +8,8 @@ from http.client import HTTPConnection, HTTPException
 from threading import Thread
 from typing import Final, assert_never
 
+from parkingd.cli.demo.ports import free_port
 from tests.support.polling import TIMEOUT_S
-from tests.support.ports import free_port
 from tests.system.mqtt.broker import Mosquitto
 from tools.bench.drivers.cameras import Report
 from tools.bench.drivers.plan import ENTRANCE, EXIT, HOLDERS, Day, Trouble

@@ -2,7 +2,7 @@
 
 The kernel may reuse a free ephemeral port at once, for another server or a connection, so these
 ports lie below the ephemeral range. A UDP socket with the same number reserves each port until this
-process ends. No other test can take the port, even while its server is down.
+process ends. No other demo or test can take the port, even while its server is down.
 """
 
 from __future__ import annotations
@@ -11,14 +11,17 @@ import atexit
 import random
 import socket
 from contextlib import ExitStack
+from typing import Final
 
-PORTS = range(20_000, 32_000)
+PORTS: Final = range(20_000, 32_000)
 """Below the kernel's ephemeral range."""
+
+TRIES_MAX: Final = 100
 
 
 def free_port(count: int = 1) -> int:
     """Reserve ``count`` consecutive TCP ports and return the first."""
-    for first in random.SystemRandom().sample(PORTS, 100):
+    for first in random.SystemRandom().sample(PORTS, TRIES_MAX):
         with ExitStack() as held:
             try:
                 for port in range(first, first + count):
@@ -29,4 +32,4 @@ def free_port(count: int = 1) -> int:
                 continue
             atexit.register(held.pop_all().close)
             return first
-    raise AssertionError("no free ports")
+    raise OSError("found no free port on 127.0.0.1")
