@@ -207,10 +207,11 @@ class Show:
 
     def summary(self) -> str:
         """The closing summary of the replay."""
-        root = f"\n# one root on all three: {self._nodes.root()}" if self._down is None else ""
+        line = "\n# one checksum on all three: "
+        checksum = line + self._nodes.root() if self._down is None else ""
         return (
             f"{self.came:,} cars came, {self.left:,} left, {self.turned_away:,} were turned away;"
-            f" daemons killed: {self.kills}{root}"
+            f" daemons killed: {self.kills}{checksum}"
         )
 
 

@@ -55,7 +55,7 @@ def all_gates_served(*pods: Pod) -> None:
 def same_checksum(*pods: Pod) -> None:
     until(
         lambda: len({pod.ctl("status")["root"] for pod in pods}) == 1,
-        "all have one root",
+        "all have one checksum",
         TIMEOUT_S,
     )
 

@@ -412,7 +412,9 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
             assert [member["version"] for member in it.ask("members")["items"]] == [version] * 2
             assert plates(it) == set(passed)
             assert is_in(kept, {command: it.ask(command)["items"] for command in kept})
-        until(lambda: one.ask("status")["root"] == two.ask("status")["root"], "one root", START_S)
+        until(
+            lambda: one.ask("status")["root"] == two.ask("status")["root"], "one checksum", START_S
+        )
 
     with traffic(site, token, passed):
         assert f"over {PREVIOUS}" in one.type(upgrade)

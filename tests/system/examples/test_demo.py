@@ -175,7 +175,7 @@ def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own(
         window.type(b"q")
         window.until(lambda: window.process.poll() is not None, "ended")
         assert window.process.returncode == 0
-        until_shown("one root on all three")
+        until_shown("one checksum on all three")
         assert session_of(window.process) == {}
     finally:
         window.close()
@@ -316,7 +316,7 @@ def test_the_demo_ends_at_its_time_limit_or_when_the_user_quits() -> None:
     assert in_time.summary().endswith("; daemons killed: 1")  # It has not restarted yet.
     left = show_of(FakeNodes(404), waits=30)
     assert 0 < left.came + left.left <= 30
-    assert left.summary().endswith("one root on all three: the root")
+    assert left.summary().endswith("one checksum on all three: the root")
 
 
 @pytest.mark.parametrize("hour", range(24))

@@ -205,7 +205,7 @@ def shared_out(daemons: Sequence[Daemon], count: int) -> list[tuple[int, str, in
 
 
 def whole(daemons: Sequence[Daemon]) -> str:
-    """Wait until all see each other alive and have one root, and return it."""
+    """Wait until all see each other alive and have one checksum, and return it."""
     for daemon in daemons:
         daemon.wait_for(f"members={len(daemons)}", "synced")
     return agree(daemons)

@@ -108,7 +108,7 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
             assert {each["member"] for each in judged} == {other.name for other in rest}
     served_once(trio.all(), GATES)
     whole(trio.all())
-    print(f"one root and one owner {time.monotonic() - woken_s:.2f} s after it woke")
+    print(f"one checksum and one owner {time.monotonic() - woken_s:.2f} s after it woke")
     after = epochs(asker)
     for gate in range(1, GATES + 1):
         assert before[gate] <= during[gate] <= after[gate]

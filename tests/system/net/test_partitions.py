@@ -68,7 +68,7 @@ def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
     healed_s = time.monotonic()
     whole(lab.all())
     served_once(lab.all(), GATES)
-    print(f"one root and one owner {time.monotonic() - healed_s:.2f} s after the partition healed")
+    print(f"one checksum and one owner {time.monotonic() - healed_s:.2f} s after the healing")
     wanted = sorted(["BEFORE2", *(f"{side}{n}" for n in range(6) for side in ("ONE", "TWO"))])
     after = epochs(gary)
     assert all(after[gate] >= before[gate] for gate in after)

@@ -57,7 +57,7 @@ def test_both_sides_have_all_writes_after_a_partition_heals(cluster: Cluster, ca
     cable.heal()
     healed_s = time.monotonic()
     agree(ends)
-    print(f"one root {time.monotonic() - healed_s:.2f} s after the partition healed")
+    print(f"one checksum {time.monotonic() - healed_s:.2f} s after the partition healed")
     for daemon in ends:
         assert daemon.plates() == ["BOTH1", "BOTH1", "CAMEBACK1", "RETRIED1"]
         assert lot(daemon) == {"inside": 4, "conflicts": 1, "conflict_plates": ["BOTH1"]}

@@ -48,7 +48,7 @@ def test_a_rolling_upgrade_and_downgrade_under_load_loses_nothing(
 
 
 def holds(nodes: Sequence[Daemon], inside: list[str]) -> None:
-    """Assert that all nodes have one root, exactly these cars, and one owner for each gate."""
+    """Assert that all nodes have one checksum, exactly these cars, and one owner for each gate."""
     whole(nodes)
     for node in nodes:
         until(
