@@ -537,9 +537,9 @@ def test_several_daemons_are_listed(ctl: Ctl, tmp_path: Path, server: RunningSer
         assert "joe" in run.err
         assert "--name" in run.err
         assert ctl("lot", "--name", "joe").status == 0
+    with running(tmp_path, "gary", "east"):
         own = ctl("version", "--json")
         assert (own.status, own.json["daemon"]) == (2, None)
-    with running(tmp_path, "gary", "east"):
         run = ctl("lot", "--name", "gary")
         assert (run.status, "--cluster" in run.err) == (2, True)
         assert ctl("lot", "--name", "gary", "--cluster", "east").status == 0
