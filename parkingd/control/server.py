@@ -166,11 +166,6 @@ class ControlServer:
         return len(self._in_flight)
 
     @property
-    def pages_waiting(self) -> int:
-        """The number of queued pages."""
-        return self._pages
-
-    @property
     def is_closed(self) -> bool:
         """Whether `close` was called. Any thread may read it."""
         return self._listener.is_closed

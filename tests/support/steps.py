@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcomes import Decision
-from parkingd.protocol.wire.messages import forgotten_refusal
+from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, decision, serves, wait_until
 

@@ -45,15 +45,6 @@ def fence_of(claim: Claim) -> FencingToken:
     )
 
 
-def plan(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
-    """Gate -> the node that should serve it; empty if no node is alive.
-
-    ``owners``: the current owner of every gate. An orphan has None, or a name not in ``live``.
-    """
-    assigned = assign_orphans(owners, live)
-    return balance(assigned, live) if assigned else {}
-
-
 def assign_orphans(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
     """Keep the gates of live owners, and give each other gate to the least loaded node."""
     if not live:

@@ -37,9 +37,8 @@ are kept for 30 days."""
 NO_LIMIT: Final = "none"
 """The value that removes the limit of a group."""
 
-KEY_LENGTH_MAX: Final = 16
-"""Length of a register's key, which has ASCII letters and digits only. A request that set a
-register is remembered under this key, in the place where other requests have the plate."""
+# A key has at most 16 ASCII letters and digits. A request that set a register is remembered under
+# its key, in the place where other requests have the plate.
 
 ALMOST_FULL: Final = "almostfull"
 FULL: Final = "full"

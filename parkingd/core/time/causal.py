@@ -140,10 +140,6 @@ class CausalContext:
         spans = self.intervals.get(origin)
         return spans[-1][_LAST] if spans else self.vector.get(origin, 0)
 
-    def has_intervals(self) -> bool:
-        """Whether any origin has a gap."""
-        return bool(self.intervals)
-
     def gaps(self, origin: ReplicaId) -> list[Span]:
         """The gaps below the highest held seq, ascending."""
         return _gaps(self.vector.get(origin, 0), self.intervals.get(origin, []))

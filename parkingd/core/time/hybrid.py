@@ -100,9 +100,3 @@ def end_of_ms(time: HybridTime) -> HybridTime:
 def latest_of(physical_ms: int) -> HybridTime:
     """The greatest time that does not count as future when the wall time is ``physical_ms``."""
     return (physical_ms + AHEAD_MS_MAX) << COUNTER_BITS
-
-
-def compose(ms: int, counter: int) -> HybridTime:
-    """The hybrid time with these parts. 0 <= counter < 65,536."""
-    assert 0 <= counter < 1 << COUNTER_BITS, counter
-    return ms << COUNTER_BITS | counter

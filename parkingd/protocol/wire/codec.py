@@ -17,7 +17,7 @@ import struct
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from typing import Final, NamedTuple, TypeVar, cast
+from typing import Final, NamedTuple, cast
 
 import msgpack  # type: ignore[import-untyped]
 
@@ -64,8 +64,6 @@ from parkingd.protocol.wire.record_arrays import (
     records_of_rows,
     request_columns,
 )
-
-ValueT = TypeVar("ValueT")
 
 DEFLATE_FROM_BYTES: Final = 512
 """Arrays with fewer bytes are not deflated: that would take more time than it saves."""

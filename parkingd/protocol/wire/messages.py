@@ -185,12 +185,6 @@ class HandoverAck:
     nonce: int
 
 
-def forgotten_refusal(replica: ReplicaId, held: ContextWire) -> Refused:
-    """The refusal for a replica that was decommissioned. It contains the replica id, because it may
-    arrive when the receiver already has a new id."""
-    return Refused(REFUSED_FENCED, f"{replica:016x}", held)
-
-
 class Suspicion(NamedTuple):
     """The sender has not heard from this member for a while, or a connection to it was refused."""
 

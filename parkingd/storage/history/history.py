@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import sqlite3
 from collections.abc import Sequence
-from typing import Final, TypeVar, assert_never
+from typing import Final, assert_never
 
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS, RECOUNTED
@@ -50,24 +50,12 @@ from parkingd.storage.history.shared_lines import (
     position_of,
 )
 
-_T = TypeVar("_T")
-
 HISTORY_SCHEMA: Final = (*COUNTS_SCHEMA, *shared_lines.INDEXES, UNJUDGED_SCHEMA)
 """What a journal needs to be shared. The statements are idempotent."""
 
 LATEST_STEPS: Final = 8
 """The maximum number of steps of counting before a `ReadLatest` is answered. The next `ReadLatest`
 continues the count."""
-
-
-def run_steps(steps: Steps[_T]) -> _T:
-    """Run all steps at once."""
-    try:
-        while True:
-            next(steps)
-    except StopIteration as end:
-        result: _T = end.value
-        return result
 
 
 def _run_one_step(steps: Steps[None]) -> bool:
@@ -77,16 +65,6 @@ def _run_one_step(steps: Steps[None]) -> bool:
     except StopIteration:
         return True
     return False
-
-
-class MemoryDatabase(sqlite3.Connection):
-    """A database without a file. It has nothing to save, so its owner need not close it."""
-
-    def __init__(self) -> None:
-        super().__init__(":memory:", isolation_level=None, check_same_thread=False)
-
-    def __del__(self) -> None:
-        self.close()
 
 
 class History:
@@ -117,31 +95,6 @@ class History:
     @must_commit.setter
     def must_commit(self, value: bool) -> None:
         self._counter.must_commit = value
-
-    @classmethod
-    def in_memory(cls) -> History:
-        """An empty history without a file."""
-        connection = MemoryDatabase()
-        meta = "CREATE TABLE meta (key TEXT PRIMARY KEY, value BLOB)"
-        for statement in (meta, *journal_table.JOURNAL_SCHEMA, *HISTORY_SCHEMA):
-            connection.execute(statement)
-        return cls(connection)
-
-    def apply(self, batch: Persist) -> None:
-        """Apply a batch's changes of the journal at once, including all expiry. This is for a
-        database in memory."""
-        for line in batch.journal:
-            journal_table.insert_lines(self.connection, [line], is_indexed=False)
-        self.update(batch)
-        run_steps(self.finish_expiry())
-
-    def run(self, query: PastQuery) -> PastAnswer:
-        """Answer a query at once, without pauses between the steps."""
-        return run_steps(self.answer(query))
-
-    def run_counts(self, since_ms: int) -> Counts:
-        """Read the counts at once, without pauses between the steps."""
-        return run_steps(self.counts(since_ms))
 
     # --- changes of this node ------------------------------------------------------------
 

@@ -33,7 +33,7 @@ from parkingd.protocol.values.past import (
     TakePage,
 )
 from parkingd.protocol.wire.messages import Run
-from parkingd.storage.history.history import History, MemoryDatabase
+from tests.support.memory_history import MemoryDatabase, MemoryHistory
 
 
 @dataclass(slots=True)
@@ -126,7 +126,7 @@ class FakeDisk:
     def __init__(self, rng: random.Random, *, keeps_lines: bool = False) -> None:
         self._rng = rng
         self.keeps_lines = keeps_lines
-        self.history: History
+        self.history: MemoryHistory
         self._open_history(None)
         self._jobs: list[PastJob] = []
         self._image = Image()
@@ -167,7 +167,7 @@ class FakeDisk:
         self._last_token = self._last_own_seq = 0
         self._jobs.clear()
         if self.keeps_lines:
-            self.history = History(self.history.connection)
+            self.history = MemoryHistory(self.history.connection)
         return StoredState(
             replica=image.replica,
             incarnation=image.incarnation,
@@ -250,11 +250,11 @@ class FakeDisk:
 
     def _open_history(self, saved: bytes | None) -> None:
         if self.keeps_lines and saved is None:
-            self.history = History.in_memory()
+            self.history = MemoryHistory.empty()
         elif self.keeps_lines:
             connection = MemoryDatabase()
             connection.deserialize(saved)
-            self.history = History(connection)
+            self.history = MemoryHistory(connection)
 
     def crash(self, rng: random.Random, *, keep: bool, torn: bool) -> None:
         """Lose power. ``keep`` False: the disk is lost too, and the next start is another replica.

@@ -16,11 +16,12 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, Track
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.wire.messages import Sender, forgotten_refusal
+from parkingd.protocol.wire.messages import Sender
 from tests.sim.faults.clones import Clones
 from tests.sim.faults.disk_faults import DiskFaults
 from tests.sim.faults.kinds import FAST_CLOCKS_MS, SLOW_CLOCKS_MS
 from tests.sim.faults.links import Links
+from tests.support.old_messages import forgotten_refusal
 
 if TYPE_CHECKING:
     from tests.sim.engine.cluster import Cluster

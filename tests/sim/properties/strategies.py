@@ -16,7 +16,6 @@ from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.lot.levels import LEVEL_MAX
-from parkingd.core.lot.registers import KEY_LENGTH_MAX
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, SEQ_MAX
 from parkingd.protocol.values import past as past
@@ -195,7 +194,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
     ),
     ev.Setting: every_field(
         ev.Setting,
-        st.text(NAME_LETTERS, min_size=1, max_size=KEY_LENGTH_MAX),
+        st.text(NAME_LETTERS, min_size=1, max_size=16),
         setting_values,
         requests,
         texts,

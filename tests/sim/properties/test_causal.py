@@ -69,7 +69,7 @@ def test_adding_spans_compacts_to_the_same_set(spans: list[tuple[int, int, int]]
         twin |= {(origin, seq) for seq in range(first, first + more + 1)}
         assert_normal(context)
     assert dots_of(context) == twin
-    assert context.has_intervals() == any(context.gaps(origin) for origin in ORIGINS)
+    assert bool(context.intervals) == any(context.gaps(origin) for origin in ORIGINS)
 
 
 @given(st.permutations(list(range(1, 15))))

@@ -5,9 +5,22 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from parkingd.core.time.hybrid import AHEAD_MS_MAX, HybridClock, compose, latest_of, physical_ms
+from parkingd.core.time.hybrid import (
+    AHEAD_MS_MAX,
+    COUNTER_BITS,
+    HybridClock,
+    latest_of,
+    physical_ms,
+)
+from parkingd.core.time.ids import HybridTime
 
 walls = st.integers(0, 2**47)
+
+
+def compose(ms: int, counter: int) -> HybridTime:
+    """The hybrid time with these parts. 0 <= counter < 65,536."""
+    assert 0 <= counter < 1 << COUNTER_BITS, counter
+    return ms << COUNTER_BITS | counter
 
 
 @given(st.lists(st.tuples(st.booleans(), walls), max_size=40))

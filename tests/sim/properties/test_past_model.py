@@ -20,7 +20,7 @@ from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.history.past.verdicts import JUDGED_TYPES
 from parkingd.protocol.values.lines import ErasedLines, MovedLines, Occurrence
 from parkingd.protocol.values.past import PastAnswer, PastQuery
-from parkingd.storage.history.history import History
+from tests.support.memory_history import MemoryHistory
 from tests.unit.storage.histories import DAY_MS, MONDAY_MS, all_counts, past_of, pull
 
 pytestmark = pytest.mark.slow
@@ -37,7 +37,7 @@ class Event(NamedTuple):
     request: bytes = b""
 
 
-class DraftingHistory(History):
+class DraftingHistory(MemoryHistory):
     """Discards the counting of two queries in three, as the store does when a batch follows."""
 
     queries = 0
@@ -56,8 +56,8 @@ class DraftingHistory(History):
 
 class Node:
     def __init__(self, replica: int) -> None:
-        kind = DraftingHistory if replica % 2 else History
-        self.replica, self.history = replica, kind.in_memory()
+        kind = DraftingHistory if replica % 2 else MemoryHistory
+        self.replica, self.history = replica, kind.empty()
         self.context: Counter[int] = Counter()
         self.erased: dict[str, int] = {}
         self.seq = 0
@@ -258,7 +258,7 @@ def lines_of_two_plates(draw: st.DrawFn) -> list[Occurrence]:
 
 @given(lines_of_two_plates())
 def test_lines_count_the_same_one_by_one_as_all_at_once(lines: list[Occurrence]) -> None:
-    stepwise, at_once = History.in_memory(), History.in_memory()
+    stepwise, at_once = MemoryHistory.empty(), MemoryHistory.empty()
     for line in lines:
         stepwise.apply(Persist(journal=(line,)))
         counts = all_counts(stepwise)

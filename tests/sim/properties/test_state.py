@@ -49,7 +49,7 @@ def test_the_view_is_a_function_of_the_set_of_events(
             state.apply(event)
         assert_shows(state, world.events)
         assert not state.stays.early
-        assert not state.context.has_intervals()
+        assert not state.context.intervals
         checksums.add(state.checksum())
     assert len(checksums) == 1
 

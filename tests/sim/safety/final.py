@@ -121,7 +121,7 @@ def audit_checksums(cluster: Cluster) -> None:
     seen: dict[tuple[tuple[int, int], ...], tuple[str, bytes]] = {}
     for machine in cluster.machines:
         node = machine.node
-        if node is None or node.lot is None or node.state.context.has_intervals():
+        if node is None or node.lot is None or node.state.context.intervals:
             continue
         if is_joining(node) or not node.state.is_checksum_comparable():
             continue

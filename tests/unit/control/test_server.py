@@ -188,7 +188,7 @@ def test_pages_arrive_whole_and_in_order(server: RunningServer, connect: Connect
         if reply.last:
             break
     assert plates == [row[ROW_PLATE] for row in server.node.rows]
-    until(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server._pages == 0)
 
 
 @pytest.mark.parametrize(
@@ -326,10 +326,10 @@ def test_a_client_that_never_reads_is_dropped_at_its_deadline(
     server.node.rows = vehicle_rows(100_000)
     client = connect(server, RCVHWM=1)
     client.send(request(1, "vehicles", deadline_ms=300))
-    until(lambda: server.server.pages_waiting > 0, pause_s_max=0.005)
+    until(lambda: server.server._pages > 0, pause_s_max=0.005)
     assert lot_is_answered(server)
     until(lambda: server.server.counters["unread"] == 1)
-    until(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server._pages == 0)
 
 
 @pytest.mark.slow
@@ -346,7 +346,7 @@ def test_pages_of_clients_that_never_read_are_bounded(
             client.send(request(id_, "vehicles"))
     until(lambda: len(server.node.seen) == 20)
     until(lambda: server.server.counters["unread"] >= 4)
-    assert server.server.pages_waiting <= 60
+    assert server.server._pages <= 60
     assert lot_is_answered(server)
 
 
@@ -358,7 +358,7 @@ def test_unread_error_replies_do_not_accumulate(server: RunningServer, connect: 
         client.send(request(id_, reason))
     until(lambda: server.server.counters["usage"] == 20_000)
     assert server.server.counters["unread"] > 0
-    until(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server._pages == 0)
     assert lot_is_answered(server)
 
 
@@ -370,7 +370,7 @@ def test_a_client_that_disconnects_during_a_reply_is_dropped(
     client.send(request(1, "vehicles", deadline_ms=60_000))
     assert answer(client).last is False
     client.close()
-    until(lambda: server.server.pages_waiting == 0)
+    until(lambda: server.server._pages == 0)
     assert server.server.counters["gone"] == 1
     assert server.server.in_flight == 0
     assert lot_is_answered(server)

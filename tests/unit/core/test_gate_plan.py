@@ -23,7 +23,6 @@ from parkingd.core.lot.gates import (
     assign_orphans,
     balance,
     fence_of,
-    plan,
 )
 from parkingd.core.lot.metadata import LotMetadata
 from tests.support.fenced_barrier import Barrier
@@ -35,6 +34,15 @@ GONE = ("x", "y")
 """Names that own gates and are never alive."""
 
 live_nodes = st.lists(st.sampled_from(NAMES), min_size=1, unique=True)
+
+
+def plan(owners: Mapping[int, str | None], live: Collection[str]) -> dict[int, str]:
+    """Gate -> the node that should serve it; empty if no node is alive.
+
+    ``owners``: the current owner of every gate. An orphan has None, or a name not in ``live``.
+    """
+    assigned = assign_orphans(owners, live)
+    return balance(assigned, live) if assigned else {}
 
 
 @st.composite

@@ -16,10 +16,10 @@ from parkingd.protocol.wire.messages import (
     Hello,
     SnapshotHeader,
     SnapshotRequest,
-    forgotten_refusal,
 )
 from tests.sim.engine.disk import Image
 from tests.sim.properties.strategies import pack_record
+from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import WALL_MS, Box, Stage
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.protocol.replication.joiner import a_joiner, header

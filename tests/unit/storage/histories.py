@@ -5,7 +5,7 @@ from __future__ import annotations
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.values.past import Compare, ListChanges, ReadPage, ReadPast, TakePage
 from parkingd.storage.history.counts_table import Counts
-from parkingd.storage.history.history import History
+from tests.support.memory_history import MemoryHistory
 
 DAY_MS = 24 * 3_600_000
 MONDAY_MS = 1_790_000_000_000 // DAY_MS * DAY_MS
@@ -13,8 +13,8 @@ NOTHING_ERASED = ErasedLines(0, ())
 
 
 def pull(
-    history: History,
-    other: History,
+    history: MemoryHistory,
+    other: MemoryHistory,
     oldest_ms: int = 0,
     erased: ErasedLines = NOTHING_ERASED,
     lines_max: int = 500,
@@ -34,12 +34,12 @@ def pull(
     return pages
 
 
-def past_of(history: History, **conditions: object) -> tuple[Occurrence, ...]:
+def past_of(history: MemoryHistory, **conditions: object) -> tuple[Occurrence, ...]:
     """The shared lines, oldest first."""
     return history.run(ReadPast(LineFilter(**conditions), 10_000, is_newest_first=False)).lines
 
 
-def all_counts(history: History, since_ms: int = 0) -> Counts:
+def all_counts(history: MemoryHistory, since_ms: int = 0) -> Counts:
     """All counts, page by page."""
     gates, lot = [], []
     while True:

@@ -24,10 +24,10 @@ from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history import counter, counts_table
 from parkingd.storage.history.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
-from parkingd.storage.history.history import run_steps
 from parkingd.storage.history.journal import line_document
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
+from tests.support.memory_history import run_steps
 from tests.support.polling import TIMEOUT_S
 
 DAY_MS = 24 * 3_600_000
@@ -53,7 +53,7 @@ def read(database: Database, since_ms: int = 0) -> Counts:
     """Read all counts, page by page."""
     gates, lot = [], []
     while True:
-        page = database.history.run_counts(since_ms)
+        page = run_steps(database.history.counts(since_ms))
         gates += page.gates
         lot += page.lot
         if page.next_ms is None:
@@ -153,8 +153,8 @@ def test_a_long_period_is_paged_without_gaps_or_overlaps(database: Database) -> 
     commit(database, Persist(journal=tuple(lines)))
     assert read(database).gates == expected(lines)[0]
     assert read(database, MONDAY_MS + 1).gates == expected(lines[1:])[0]
-    assert database.history.run_counts(MONDAY_MS).next_ms == MONDAY_MS + READ_MS_MAX
-    assert database.history.run_counts(MONDAY_MS + 301 * DAY_MS) == Counts(0, None, [], [])
+    assert run_steps(database.history.counts(MONDAY_MS)).next_ms == MONDAY_MS + READ_MS_MAX
+    assert run_steps(database.history.counts(MONDAY_MS + 301 * DAY_MS)) == Counts(0, None, [], [])
 
 
 def test_an_old_imported_car_does_not_move_the_start_of_the_counts(database: Database) -> None:

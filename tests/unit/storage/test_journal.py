@@ -20,6 +20,7 @@ from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
 from tests import ROOT
+from tests.support.memory_history import run_steps
 from tests.support.polling import TIMEOUT_S, until
 
 WALL_MS = 1_790_000_000_000
@@ -181,7 +182,7 @@ def test_one_commit_deletes_a_bounded_number_of_lines(
     with closing(Database.open(tmp_path / "db")) as database:
         database.begin()
         database.apply(Persist(journal=(*OLD, YOUNG[0], LATE, YOUNG[1]), journal_before=0))
-        database.history.run_counts(0)  # Lines are counted before they are deleted.
+        run_steps(database.history.counts(0))  # Lines are counted before they are deleted.
         database.apply(Persist(journal_before=WALL_MS))
         database.commit()
         assert database.history.overdue_ms == WALL_MS

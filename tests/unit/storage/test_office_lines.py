@@ -11,8 +11,8 @@ from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import FindPlates, ReadLatest
 from parkingd.storage.history import office_lines
-from parkingd.storage.history.history import History
 from parkingd.storage.history.journal_table import insert_lines
+from tests.support.memory_history import MemoryHistory
 from tests.unit.storage.histories import MONDAY_MS, pull
 
 HOUR_MS = 3_600_000
@@ -24,14 +24,16 @@ def car(seq: int, plate: str, gate: int = 1, type_: str = "denied", origin: int 
     return Occurrence(seq, at_ms, type_, plate, gate, "a", origin, event, None, request)
 
 
-def history_of(*lines: Occurrence) -> History:
-    history = History.in_memory()
+def history_of(*lines: Occurrence) -> MemoryHistory:
+    history = MemoryHistory.empty()
     for line in lines:
         insert_lines(history.connection, [line])
     return history
 
 
-def found(history: History, text: str, limit: int = 100, since_ms: int = 0) -> list[str | None]:
+def found(
+    history: MemoryHistory, text: str, limit: int = 100, since_ms: int = 0
+) -> list[str | None]:
     return [it.plate for it in history.run(FindPlates(text, limit, since_ms)).lines]
 
 

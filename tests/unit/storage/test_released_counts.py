@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.storage.history.history import History, MemoryDatabase
 from parkingd.storage.state.database_format import create_or_migrate
+from tests.support.memory_history import MemoryDatabase, MemoryHistory
 from tests.support.samples import GOLDEN, Sample
 from tests.unit.storage.histories import all_counts, pull
 
@@ -22,7 +22,7 @@ CONFLICT: Row = ("conflict", "TWICE2", {"stays": 2})
 BOTH_LEAVE: Row = ("exited", "TWICE2", {"more": -2, "matched": "conflict", "stay_s": 2})
 
 
-def migrated(sample: str, rows: list[Row]) -> History:
+def migrated(sample: str, rows: list[Row]) -> MemoryHistory:
     """The history of a sample whose journal has these further lines, one each second."""
     connection = MemoryDatabase()
     connection.executescript((GOLDEN / sample / "gary/database.sql").read_text())
@@ -34,10 +34,10 @@ def migrated(sample: str, rows: list[Row]) -> History:
             (last_ms + 1_000 * n, type_, plate, event, bytes([n]) * 16, json.dumps(detail)),
         )
     create_or_migrate(connection, Path("parkingd.db"))
-    return History(connection)
+    return MemoryHistory(connection)
 
 
-def inside(history: History) -> int:
+def inside(history: MemoryHistory) -> int:
     """The sum of all changes in occupancy, after all lines are judged."""
     return sum(more for _, more, _ in all_counts(history).lot)
 
@@ -71,7 +71,7 @@ def test_nodes_agree_on_a_double_stay_that_only_one_has_noted() -> None:
     noted, other, new = (
         migrated(LOCAL, [*TWICE, CONFLICT]),
         migrated(LOCAL, TWICE),
-        History.in_memory(),
+        MemoryHistory.empty(),
     )
     cars = inside(noted)
     pull(noted, other)

@@ -28,9 +28,9 @@ from parkingd.protocol.values.past import (
 )
 from parkingd.storage.damage.rebuild import rebuild_at_start
 from parkingd.storage.history import copies, counter, past_search
-from parkingd.storage.history.history import History
 from parkingd.storage.history.journal_table import LineQuery, greatest_seq, read_lines
 from parkingd.storage.state.database import Database
+from tests.support.memory_history import MemoryHistory
 from tests.unit.storage.histories import (
     DAY_MS,
     MONDAY_MS,
@@ -52,29 +52,29 @@ def line(
     return Occurrence(0, MONDAY_MS + at_ms, kind, plate, 1, *fields)
 
 
-def write(history: History, *lines: Occurrence, **fields: object) -> History:
+def write(history: MemoryHistory, *lines: Occurrence, **fields: object) -> MemoryHistory:
     first = greatest_seq(history.connection) + 1
     numbered = tuple(it._replace(seq=seq) for seq, it in enumerate(lines, first))
     history.apply(Persist(journal=numbered, **fields))
     return history
 
 
-def history_of(*lines: Occurrence) -> History:
-    return write(History.in_memory(), *lines)
+def history_of(*lines: Occurrence) -> MemoryHistory:
+    return write(MemoryHistory.empty(), *lines)
 
 
-def push(history: History, pushed: Occurrence) -> History:
+def push(history: MemoryHistory, pushed: Occurrence) -> MemoryHistory:
     part = Part(pushed.at_ms // QUARTER_MS, QuarterCounts(), (pushed,), None)
     history.run(TakePage((part,), 0, NOTHING_ERASED))
     return history
 
 
-def totals(history: History) -> list[int]:
+def totals(history: MemoryHistory) -> list[int]:
     """Entries, exits and denials."""
     return [sum(row[place] for row in all_counts(history).gates) for place in (2, 3, 4)]
 
 
-def own_lines(history: History) -> tuple[Occurrence, ...]:
+def own_lines(history: MemoryHistory) -> tuple[Occurrence, ...]:
     return read_lines(history.connection, LineQuery(0, 999, 999, LineFilter())).lines
 
 
@@ -115,7 +115,7 @@ def test_the_counts_of_a_car_do_not_depend_on_the_order_of_arrival() -> None:
         line(10 * DAY_MS + 5, "exited", "A", origin=2, id_=10 * DAY_MS + 1_000),
     )
     for order in permutations(lines):
-        history = History.in_memory()
+        history = MemoryHistory.empty()
         for each in order:
             found = all_counts(write(history, each))
         assert found.lot == [[FIRST, 1, 1], [FIRST + 960, -1, 0]]
@@ -134,7 +134,7 @@ def test_the_counts_of_a_car_do_not_depend_on_the_order_of_arrival() -> None:
 def test_one_request_counts_once_also_across_the_end_of_a_quarter(
     lines: list[tuple[str, str | None, int, int]], expected: list[int], inside: int
 ) -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     for at_ms, each in reversed(list(enumerate(lines, QUARTER_MS - 1))):
         all_counts(write(history, line(at_ms, *each)))
     assert totals(history) == expected
@@ -293,7 +293,7 @@ def test_a_denied_request_counts_once_if_a_wrong_clock_has_stamped_its_retry(
 ) -> None:
     history = history_of(line(DAY_MS, "denied", "AB1234", 1, 7))
     write(history, *[line(DAY_MS + n, "member_suspect", None) for n in range(1_100)])
-    other = history if origin == 1 else History.in_memory()
+    other = history if origin == 1 else MemoryHistory.empty()
     write(other, line(DAY_MS + apart_ms, "denied", plate, origin, 7))
     pull(history, other)
     pull(other, history)
@@ -302,7 +302,7 @@ def test_a_denied_request_counts_once_if_a_wrong_clock_has_stamped_its_retry(
 
 
 def test_a_denial_counts_once_at_a_node_that_has_only_copies_of_both_lines() -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     for origin in (1, 2):
         pull(history, history_of(line(origin * 4 * QUARTER_MS, "denied", "A", origin, 7)))
     assert totals(history) == [0, 0, 1]
@@ -370,7 +370,7 @@ def test_a_correction_counts_although_it_is_replayed_before_the_oldest_line() ->
     """Its entry has expired. The verdicts must not depend on which other old lines a node has."""
     late_ms, changes = 2_000 * QUARTER_MS, []
     for older in ((), (line(0, "entered", "C"),)):
-        history = History.in_memory()
+        history = MemoryHistory.empty()
         write(history, *older, corrected(late_ms, "B", "A"))
         all_counts(history)
         write(history, line(late_ms + 1, "entered", "B"))
@@ -401,7 +401,7 @@ def test_a_corrected_car_counts_as_if_it_had_been_read_right(
 ) -> None:
     later = line(6 * DAY_MS, "entered", "A"), line(6 * DAY_MS + 1, "entered", "B")
     for order in permutations((line(0, "entered", "A"), *lines)):
-        history = History.in_memory()
+        history = MemoryHistory.empty()
         for each in order:
             found = all_counts(write(history, each))
         assert found.lot[0] == [FIRST, inside, 1]
@@ -427,7 +427,7 @@ def test_a_verdict_changes_no_line_of_the_own_journal() -> None:
 def test_a_summary_counts_for_the_denials_that_are_not_shared() -> None:
     flood = [line(at_ms, "denied", "A", local=True) for at_ms in (1, 2, 3)]
     old = history_of(line(0, "denied", "A"), *flood, line(4, "denials_summarized", None, count=3))
-    new = History.in_memory()
+    new = MemoryHistory.empty()
     pull(new, old)
     assert totals(old) == totals(new) == [0, 0, 4]
     assert [it.type for it in past_of(new)] == ["denied", "denials_summarized"]
@@ -438,7 +438,7 @@ def test_a_summary_counts_for_the_denials_that_are_not_shared() -> None:
 
 def test_copies_are_no_lines_of_the_own_journal_and_are_copied_once() -> None:
     old = history_of(*(line(at_ms, "entered", f"P{at_ms}") for at_ms in range(7)))
-    new = History.in_memory()
+    new = MemoryHistory.empty()
     assert pull(new, old, lines_max=3) == 3
     assert pull(new, old) == pull(old, new) == 0
     assert past_of(new) == past_of(old)
@@ -447,7 +447,7 @@ def test_copies_are_no_lines_of_the_own_journal_and_are_copied_once() -> None:
 
 def test_an_event_that_is_applied_after_its_copy_has_one_shared_line() -> None:
     entry = line(0, "entered", "A")._replace(request=None)
-    old, new = history_of(entry), History.in_memory()
+    old, new = history_of(entry), MemoryHistory.empty()
     pull(new, old)
     assert totals(write(new, entry)) == [1, 0, 0]
     assert pull(old, new) == 0
@@ -455,7 +455,7 @@ def test_an_event_that_is_applied_after_its_copy_has_one_shared_line() -> None:
 
 def test_a_repeat_stays_one_after_its_plate_is_erased_from_lines_and_copies() -> None:
     old = history_of(line(0, "entered", "A", 1, 7), line(1, "entered", "A", 2, 7))
-    copied, late = History.in_memory(), History.in_memory()
+    copied, late = MemoryHistory.empty(), MemoryHistory.empty()
     pull(copied, old)
     write(late, journal_erased=(erasure("A", 5),))
     pull(late, old)  # The page was asked for before the erasure.
@@ -495,7 +495,7 @@ def test_a_reading_is_erased_although_a_repair_has_moved_its_line_past_the_erasu
 
 def test_expired_lines_are_not_copied_but_their_counts_are() -> None:
     old = history_of(line(0, "entered", "A"), line(2 * DAY_MS, "exited", "A"))
-    new = History.in_memory()
+    new = MemoryHistory.empty()
     pull(new, old, oldest_ms=MONDAY_MS + DAY_MS)
     assert [it.type for it in past_of(new)] == ["exited"]
     write(new, journal_before=MONDAY_MS + 3 * DAY_MS)
@@ -557,7 +557,7 @@ def test_a_repair_ignores_the_earlier_time_that_a_member_has_given_the_line() ->
 
 
 def test_a_denial_survives_a_disk_that_uses_its_seq_again() -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     for at_ms in (0, 5):
         pull(history, history_of(line(at_ms, "denied", "A")))
     assert totals(history) == [0, 0, 2]
@@ -566,7 +566,7 @@ def test_a_denial_survives_a_disk_that_uses_its_seq_again() -> None:
 def test_lines_that_make_no_sense_do_no_harm() -> None:
     good = line(0, "exited", "A", stay_s="long", verdict="0 x", moved_ms=2**62, was=3)
     bad = (good._replace(type="no type"), good._replace(event=0), good._replace(event=-1))
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     page = TakePage((Part(5, QuarterCounts(), (*bad, good, good), None),), 0, NOTHING_ERASED)
     assert history.run(page) == Taken(1)
     assert totals(history) == [0, 1, 0]
@@ -612,7 +612,7 @@ def test_a_quarter_that_changes_while_it_is_copied_is_counted_as_it_is_stored(
     source = history_of(*(line(100 + n, "entered", f"P{n}") for n in range(8)))
     source.run_counts(0)
     parts = source.run(ReadPage((Want(FIRST, ()),))).parts
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     for place, _ in enumerate(history.answer(TakePage(parts, 0, NOTHING_ERASED))):
         if place != step:
             continue
@@ -638,18 +638,20 @@ def test_a_quarter_that_changes_while_it_is_copied_is_counted_as_it_is_stored(
 # --- anchors -----------------------------------------------------------------------------
 
 
-def census(history: History, quarter: int, inside: int, *lines: Occurrence) -> list[list[int]]:
+def census(
+    history: MemoryHistory, quarter: int, inside: int, *lines: Occurrence
+) -> list[list[int]]:
     write(history, *lines, census=Census(MONDAY_MS + quarter * QUARTER_MS, inside))
     return all_counts(history).lot
 
 
 def test_a_change_that_the_lines_lack_is_corrected_once_in_its_own_quarter() -> None:
-    one, other = History.in_memory(), History.in_memory()
+    one, other = MemoryHistory.empty(), MemoryHistory.empty()
     for history in (one, other):
         census(history, 0, 41, line(0, "entered", "A"))
         census(history, 4, 45, line(4 * QUARTER_MS, "entered", "B"))
     pull(one, other)
-    new = History.in_memory()
+    new = MemoryHistory.empty()
     pull(new, one)
     assert census(new, 9, 45) == census(one, 9, 45) == [[FIRST, 1, 1], [FIRST + 4, 4, 4]]
 
@@ -657,7 +659,7 @@ def test_a_change_that_the_lines_lack_is_corrected_once_in_its_own_quarter() -> 
 @pytest.mark.parametrize(("peak", "rise"), [(44, 3), (42, 1), (99, 3)])
 def test_stays_that_expired_before_the_peak_of_a_quarter_lower_it(peak: int, rise: int) -> None:
     """Three cars come, and two stays expire after or before them. The last peak is impossible."""
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     census(history, 0, 41, line(0, "entered", "A"))
     lines = [line(QUARTER_MS + it, "entered", f"B{it}") for it in range(3)]
     write(history, *lines, census=Census(MONDAY_MS + QUARTER_MS + 9, 42, peak))
@@ -666,7 +668,7 @@ def test_stays_that_expired_before_the_peak_of_a_quarter_lower_it(peak: int, ris
 
 @pytest.mark.parametrize("age_ms", [DAY_MS, 300 * DAY_MS, 390 * DAY_MS])
 def test_an_imported_car_is_no_offset(age_ms: int) -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     census(history, 0, 1, line(0, "entered", "A"))
     imported = line(1, "entered", "B")._replace(at_ms=MONDAY_MS - age_ms)
     assert census(history, 4, 2, imported) == [[FIRST - age_ms // QUARTER_MS, 1, 1], [FIRST, 1, 1]]
@@ -675,14 +677,14 @@ def test_an_imported_car_is_no_offset(age_ms: int) -> None:
 @pytest.mark.parametrize("age_ms", [DAY_MS, 70 * DAY_MS, 300 * DAY_MS])
 def test_a_late_entry_of_a_car_that_has_left_does_not_shift_earlier_peaks(age_ms: int) -> None:
     """A member returns with the entry. The exit has matched nothing, and its line has expired."""
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     census(history, 0, 1, line(0, "entered", "A"))
     late = line(1, "entered", "B")._replace(at_ms=MONDAY_MS - age_ms)
     assert sum(more for _, more, _ in census(history, 4, 1, late)) == 1
 
 
 def test_counts_that_leave_the_sum_are_no_offset() -> None:
-    history, later = History.in_memory(), (EPOCHS_SUMMED + 2) * EPOCH_QUARTERS
+    history, later = MemoryHistory.empty(), (EPOCHS_SUMMED + 2) * EPOCH_QUARTERS
     census(history, 0, 1, line(0, "entered", "A"))
     found = census(history, later, 2, line(later * QUARTER_MS, "entered", "B"))
     assert found == [[FIRST, 1, 1], [FIRST + later, 1, 1]]
@@ -693,7 +695,7 @@ def test_the_first_comparison_of_an_epoch_corrects_a_change_that_the_lines_lack(
     epochs: int,
 ) -> None:
     """The entry of 300 days ago leaves the sum in between, or stays in it."""
-    one, other, later = History.in_memory(), History.in_memory(), epochs * EPOCH_QUARTERS
+    one, other, later = MemoryHistory.empty(), MemoryHistory.empty(), epochs * EPOCH_QUARTERS
     census(one, 0, 1, line(1, "entered", "A")._replace(at_ms=MONDAY_MS - 300 * DAY_MS))
     pull(other, one)
     found = census(other, later, 5, line(later * QUARTER_MS, "entered", "B", origin=2))
@@ -701,7 +703,7 @@ def test_the_first_comparison_of_an_epoch_corrects_a_change_that_the_lines_lack(
 
 
 def test_an_imported_car_that_leaves_the_sum_with_the_epoch_is_no_offset() -> None:
-    history, oldest = History.in_memory(), sum_start(FIRST)
+    history, oldest = MemoryHistory.empty(), sum_start(FIRST)
     census(history, 0, 1, line(0, "entered", "A"))
     census(history, 4, 2, line(1, "entered", "B")._replace(at_ms=oldest * QUARTER_MS))
     found = census(history, EPOCH_QUARTERS, 3, line(EPOCH_QUARTERS * QUARTER_MS, "entered", "C"))
@@ -710,7 +712,7 @@ def test_an_imported_car_that_leaves_the_sum_with_the_epoch_is_no_offset() -> No
 
 @pytest.mark.parametrize("ahead", [96, 3 * EPOCH_QUARTERS, 20 * EPOCH_QUARTERS])
 def test_the_anchor_of_a_fast_clock_does_not_undo_a_later_correction(ahead: int) -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     census(history, 0, 1, line(0, "entered", "A"))
     census(history, ahead, 3, line(1, "entered", "B"))
     found = census(history, 4, 7, line(4 * QUARTER_MS, "entered", "C"))
@@ -718,7 +720,7 @@ def test_the_anchor_of_a_fast_clock_does_not_undo_a_later_correction(ahead: int)
 
 
 def test_the_anchor_of_a_slow_clock_is_undone_by_the_next_one_alone() -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     for quarter, inside in enumerate([1, 2, 4, 7]):
         census(
             history, 8 * quarter, inside, line(8 * quarter * QUARTER_MS, "entered", f"A{inside}")
@@ -728,11 +730,11 @@ def test_the_anchor_of_a_slow_clock_is_undone_by_the_next_one_alone() -> None:
 
 
 def test_an_idle_node_writes_nothing() -> None:
-    history = History.in_memory()
+    history = MemoryHistory.empty()
     census(history, 0, 1, line(0, "entered", "A"))
     changes = history.connection.total_changes
     write(history, journal_before=MONDAY_MS - DAY_MS, census=Census(MONDAY_MS + DAY_MS, 1))
-    pull(History.in_memory(), history)
+    pull(MemoryHistory.empty(), history)
     assert history.connection.total_changes == changes
 
 
@@ -742,7 +744,7 @@ def test_an_idle_node_writes_nothing() -> None:
 def stored(path: Path) -> list[list[int]]:
     """Store two cars, of which one has expired, and a copy. Returns the counts of the gates."""
     with closing(Database.open(path)) as database:
-        history = database.history
+        history = MemoryHistory(database.history.connection)
         write(history, line(0, "entered", "A"), line(DAY_MS, "entered", "B"))
         pull(history, history_of(line(2 * DAY_MS, "exited", "B", origin=2)))
         census(history, 200, 0)
@@ -756,17 +758,19 @@ def test_a_file_of_version_0_2_0_keeps_and_shares_the_counts_of_expired_lines(
     with closing(sqlite3.connect(tmp_path / "db")) as older:
         older.executescript("DROP TABLE quarter; DROP TABLE anchor; DROP TABLE unjudged")
     with closing(Database.open(tmp_path / "db")) as database:
-        new = History.in_memory()
-        pull(new, database.history)
-        assert all_counts(database.history).gates == all_counts(new).gates == gates
-        assert past_of(new) == past_of(database.history)
+        history = MemoryHistory(database.history.connection)
+        new = MemoryHistory.empty()
+        pull(new, history)
+        assert all_counts(history).gates == all_counts(new).gates == gates
+        assert past_of(new) == past_of(history)
 
 
 def test_a_rebuilt_file_keeps_its_copies_and_counts(tmp_path: Path) -> None:
     gates = stored(tmp_path / "db")
     rebuild_at_start(tmp_path / "db", "a test")
     with closing(Database.open(tmp_path / "db")) as database:
-        assert all_counts(database.history).gates == gates
-        assert [it.type for it in past_of(database.history)] == ["entered", "exited"]
+        history = MemoryHistory(database.history.connection)
+        assert all_counts(history).gates == gates
+        assert [it.type for it in past_of(history)] == ["entered", "exited"]
         assert database.load().journal_seq == 2
-        assert census(database.history, 204, 3)[-1] == [FIRST + 204, 3, 3], "the anchor is kept"
+        assert census(history, 204, 3)[-1] == [FIRST + 204, 3, 3], "the anchor is kept"

@@ -18,7 +18,7 @@ from parkingd.protocol.api.commands import (
 )
 from parkingd.protocol.api.outcomes import Change, Entry
 from parkingd.protocol.values.past import ReadGroupUsage
-from parkingd.storage.history.history import History, run_steps
+from tests.support.memory_history import MemoryHistory, run_steps
 from tests.support.ruled_lots import lot_with, put
 from tests.support.scripted import Box
 
@@ -31,7 +31,7 @@ SECOND = 1_000
 def _nodes(**rules: str | int) -> list[Box]:
     boxes = lot_with("a", "b", **rules)
     for box in boxes:
-        box.disk.keeps_lines, box.disk.history = True, History.in_memory()
+        box.disk.keeps_lines, box.disk.history = True, MemoryHistory.empty()
     return boxes
 
 

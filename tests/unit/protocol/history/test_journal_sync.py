@@ -34,10 +34,10 @@ from parkingd.protocol.values.past import (
     TakePage,
 )
 from parkingd.protocol.wire import messages as msg
-from parkingd.protocol.wire.messages import forgotten_refusal
 from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.sim.engine.disk import FakeDisk, Image
 from tests.sim.properties.strategies import messages
+from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import WALL_MS, Box, Stage
 
 PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)

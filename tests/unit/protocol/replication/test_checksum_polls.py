@@ -34,7 +34,7 @@ def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
     one = a.track("KA1", gate=2)
     b.receive_events(a, one)
     assert b.node.state.context.vector == c.node.state.context.vector
-    assert b.node.state.context.has_intervals()
+    assert b.node.state.context.intervals
     a.stop()
     stage.heal()
     stage.auto_deliver = False
@@ -47,7 +47,7 @@ def test_equal_vectors_with_holes_above_them_are_not_compared() -> None:
         for packet in stage.waiting(PullReply):
             reply = packet.message
             assert isinstance(reply, PullReply)
-            if packet.source == "b" and b.node.state.context.has_intervals():
+            if packet.source == "b" and b.node.state.context.intervals:
                 assert reply.checksum is None
             stage.deliver(packet)
     assert b.shown("KA1") == c.shown("KA1") == {one}

@@ -142,7 +142,7 @@ def test_a_gap_is_requested_from_its_origin_after_a_random_delay() -> None:
     stage.deliver(packet)
     stage.deliver(only([each for each in stage.waiting(Delta) if each.target == "b"]))
     assert b.shown("KA1") == {first}
-    assert not b.node.state.context.has_intervals()
+    assert not b.node.state.context.intervals
 
 
 def test_a_gap_that_closes_by_itself_is_not_requested() -> None:

@@ -1,0 +1,65 @@
+"""The product's `History` on a database in memory, without the store's thread."""
+
+from __future__ import annotations
+
+import sqlite3
+from typing import Self, TypeVar
+
+from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.values.past import PastAnswer, PastQuery
+from parkingd.storage.history import journal_table
+from parkingd.storage.history.counter import Steps
+from parkingd.storage.history.counts_table import (
+    Counts,
+)
+from parkingd.storage.history.history import HISTORY_SCHEMA, History
+
+_T = TypeVar("_T")
+
+
+def run_steps(steps: Steps[_T]) -> _T:
+    """Run all steps at once."""
+    try:
+        while True:
+            next(steps)
+    except StopIteration as end:
+        result: _T = end.value
+        return result
+
+
+class MemoryDatabase(sqlite3.Connection):
+    """A database without a file. It has nothing to save, so its owner need not close it."""
+
+    def __init__(self) -> None:
+        super().__init__(":memory:", isolation_level=None, check_same_thread=False)
+
+    def __del__(self) -> None:
+        self.close()
+
+
+class MemoryHistory(History):
+    """Does all work at once."""
+
+    @classmethod
+    def empty(cls) -> Self:
+        """An empty history without a file."""
+        connection = MemoryDatabase()
+        meta = "CREATE TABLE meta (key TEXT PRIMARY KEY, value BLOB)"
+        for statement in (meta, *journal_table.JOURNAL_SCHEMA, *HISTORY_SCHEMA):
+            connection.execute(statement)
+        return cls(connection)
+
+    def apply(self, batch: Persist) -> None:
+        """Apply a batch's changes of the journal at once, including all expiry."""
+        for line in batch.journal:
+            journal_table.insert_lines(self.connection, [line], is_indexed=False)
+        self.update(batch)
+        run_steps(self.finish_expiry())
+
+    def run(self, query: PastQuery) -> PastAnswer:
+        """Answer a query at once, without pauses between the steps."""
+        return run_steps(self.answer(query))
+
+    def run_counts(self, since_ms: int) -> Counts:
+        """Read the counts at once, without pauses between the steps."""
+        return run_steps(self.counts(since_ms))
