@@ -83,7 +83,7 @@ class Dashboard:
             top = [str(self._cluster.find("parkingd-ctl")), "--name", SHOWN, "top", "--once"]
             subprocess.run(top, env=self._cluster.environment, check=True)
             return
-        ui = Ui(glyphs=glyphs_of(os.environ, session.out.encoding))
+        ui = Ui(glyphs=glyphs_of(os.environ, session.out.encoding), gives_advice=False)
         socket = self._cluster.socket(SHOWN)
         nodes = LocalNodes(socket, [socket.parent.parent])
         with ThreadPoolExecutor(1) as thread:  # The dashboard needs the main thread, for signals.
@@ -207,10 +207,11 @@ class Show:
 
     def summary(self) -> str:
         """The closing summary of the replay."""
-        root = f"\n# one root on all three: {self._nodes.root()}" if self._down is None else ""
+        line = "\n# one checksum on all three: "
+        checksum = line + self._nodes.root() if self._down is None else ""
         return (
             f"{self.came:,} cars came, {self.left:,} left, {self.turned_away:,} were turned away;"
-            f" daemons killed: {self.kills}{root}"
+            f" daemons killed: {self.kills}{checksum}"
         )
 
 

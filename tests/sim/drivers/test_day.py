@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.sim.drivers.scripted_day import ScriptedDay
+from tests.unit.carpark.health.car_park import PEOPLE
 from tools.bench.drivers.judge import MISREAD, name_of
 from tools.bench.drivers.plan import SHORT, Trouble, plan
 
@@ -22,5 +23,6 @@ def test_every_run_of_waiting_drivers_is_reported_and_no_message_is_about_nothin
 
 def test_the_same_day_without_a_recipient_has_untold_runs():
     park = ScriptedDay(plan(SHORT, 0))
-    park.do("notify_remove", name="mail")
+    for name in PEOPLE:
+        park.do("notify_remove", name=name)
     assert {name_of(it.cause) for it in park.play().untold_runs} == OUTAGES

@@ -531,15 +531,15 @@ def test_the_only_daemon_is_the_default_target(ctl: Ctl, tmp_path: Path) -> None
 
 def test_several_daemons_are_listed(ctl: Ctl, tmp_path: Path, server: RunningServer) -> None:
     with running(tmp_path, "joe"):
-        run = ctl("status")
+        run = ctl("leave")
         assert run.status == 2
         assert "gary" in run.err
         assert "joe" in run.err
         assert "--name" in run.err
         assert ctl("lot", "--name", "joe").status == 0
+    with running(tmp_path, "gary", "east"):
         own = ctl("version", "--json")
         assert (own.status, own.json["daemon"]) == (2, None)
-    with running(tmp_path, "gary", "east"):
         run = ctl("lot", "--name", "gary")
         assert (run.status, "--cluster" in run.err) == (2, True)
         assert ctl("lot", "--name", "gary", "--cluster", "east").status == 0
