@@ -10,7 +10,7 @@ or a later tombstone names its request, whose effect has the time of the entry.
 
 from __future__ import annotations
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
@@ -50,11 +50,7 @@ def late_matches(stays: Stays, unmatched: Iterable[RequestEffect]) -> set[Reques
     with_stay = {
         plate: _with_stay(sorted(exits[plate], key=_time), spans[plate]) for plate in exits
     }
-    return {
-        effect
-        for effect in effects
-        if any(_is_same(_exit_of(effect), it) for it in with_stay.get(effect[EFFECT_PLATE], ()))
-    }
+    return {it for it in effects if _is_among(_exit_of(it), with_stay.get(it[EFFECT_PLATE], []))}
 
 
 def _spans(stays: Stays, plate: str) -> Iterator[tuple[HybridTime, HybridTime]]:
@@ -93,13 +89,17 @@ def _with_stay(exits: list[_Exit], spans: list[tuple[HybridTime, HybridTime]]) -
         first = bisect_left(exits, start, key=_time)
         if first < len(exits) and exits[first].time < end and physical_ms(start) not in matched_ms:
             found.append(exits[first])
-    return found
+    return sorted(found, key=_time)
 
 
-def _is_same(one: _Exit, other: _Exit) -> bool:
-    if one.origin == other.origin:
-        return one == other
-    return one.gate == other.gate and abs(one.time - other.time) <= SAME_EXIT
+def _is_among(exit_: _Exit, exits: list[_Exit]) -> bool:
+    """Whether these exits, given in time order, include this one or another node's record of it."""
+    first = bisect_left(exits, exit_.time - SAME_EXIT, key=_time)
+    end = bisect_right(exits, exit_.time + SAME_EXIT, key=_time)
+    return any(
+        it == exit_ or (it.origin != exit_.origin and it.gate == exit_.gate)
+        for it in exits[first:end]
+    )
 
 
 def _exit_of(effect: RequestEffect) -> _Exit:
