@@ -17,6 +17,7 @@ from parkingd.cli.text.times import local_time
 from parkingd.core.plates.normalization import mask_plate
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.printable import printable
+from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
 
 _WHO_AND_WHY: Final = "[, by {by}][: {reason}]"
 _READING: Final = "[, read as {read_as}]"
@@ -70,7 +71,7 @@ TEMPLATES: Final = {
     "replica_returned": "replica {returned} is in use again",
     "snapshot_joined": "merged a snapshot from {member}[, now {inside} inside]",
     "warning": "warning: {text}",
-    "warning_ended": "earlier warning ended: {text}",
+    "warning_ended": f"warning ended {WARNING_DEBOUNCE_MS // 1_000}s earlier: {{text}}",
     "notice": "{text}",
     "capacity": "the capacity of {member} changed",
     "transfer": "spaces transferred by {member}",

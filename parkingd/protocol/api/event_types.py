@@ -68,3 +68,6 @@ EVENT_TYPES: Final = (
 )
 """All types of events. No node of this version records the last two. They are reserved for another
 admission mode."""
+
+WARNING_DEBOUNCE_MS: Final = 10_000
+"""``warning_ended`` is written once a warning has been absent for this long."""

@@ -2,9 +2,9 @@
 
 Warnings are derived from the state, so no event announces them. The monitor polls once a second and
 compares the result with the previous one; a shorter condition may get no line. A warning that
-returns within `DEBOUNCE_MS` has not ended, so a clock that oscillates around its limit cannot fill
-the disk. A notice gets one line and has no end. A new warning is also logged, unless the part that
-raised it has done so.
+returns within `WARNING_DEBOUNCE_MS` has not ended, so a clock that oscillates around its limit
+cannot fill the disk. A notice gets one line and has no end. A new warning is also logged, unless
+the part that raised it has done so.
 
 Once a minute the monitor also expires the journal lines that are past their retention.
 """
@@ -19,12 +19,10 @@ from parkingd.carpark.operator.queries.gate_rows import UNOWNED, GateRows
 from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.context.node_context import NodeContext
-
-DEBOUNCE_MS: Final = 10_000
-"""A warning has ended once it has been absent for this long."""
 
 EXPIRY_MS: Final = 60_000
 """Interval between expiries of old journal lines. A line may outlive its retention by this much."""
@@ -94,7 +92,7 @@ class WarningMonitor:
                     )
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
-            if now.mono_ms - seen_ms >= DEBOUNCE_MS:
+            if now.mono_ms - seen_ms >= WARNING_DEBOUNCE_MS:
                 del self._warnings[seen]
                 if warning.kind.severity > Severity.INFO:
                     shared.journal.note_warning("warning_ended", warning, now)

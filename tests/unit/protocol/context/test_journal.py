@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.carpark.operator.queries.warning_monitor import DEBOUNCE_MS, EXPIRY_MS
+from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Correct,
@@ -14,7 +14,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
-from parkingd.protocol.api.event_types import EVENT_TYPES
+from parkingd.protocol.api.event_types import EVENT_TYPES, WARNING_DEBOUNCE_MS
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.values.lines import AHEAD
@@ -254,10 +254,10 @@ def test_a_warning_gets_one_start_and_one_end_line_even_if_its_numbers_change() 
         a.exit(plate)
     stage.pass_ms(3_000)
     a.track("KD4")
-    stage.pass_ms(DEBOUNCE_MS)
+    stage.pass_ms(WARNING_DEBOUNCE_MS)
     assert not a.lines("warning_ended"), "the warning returned within the debounce time"
     a.exit("KD4")
-    stage.pass_ms(DEBOUNCE_MS + 2_000)
+    stage.pass_ms(WARNING_DEBOUNCE_MS + 2_000)
     assert len(a.lines("warning")) == 1
     (ended,) = a.lines("warning_ended")
     assert ended.detail == (("text", "overbooked by 1"), ("code", "overbooked"))
