@@ -44,7 +44,7 @@ from parkingd.core.state.lot_state import (
     covers_of,
 )
 from parkingd.core.time.causal import CausalContext
-from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.hybrid import AHEAD_MS_MAX, from_ms, physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, HybridTime, Now, ReplicaId, Vector
 from parkingd.errors import WireError
 from parkingd.protocol.api.effects import Persist, StoredState
@@ -304,8 +304,8 @@ class Replica:
         time in wall milliseconds.
 
         An entry would be hidden by a future-dated tombstone of its plate, so such an exit is first
-        recorded again with the current time. An event that crosses a threshold is followed by a
-        register write that stores whether the lot is almost full or full: see `registers`.
+        restamped. An event that crosses a threshold is followed by a register write that stores
+        whether the lot is almost full or full: see `registers`.
         """
         self.state.clock.limit(physical)
         before = self.state.fullness()
@@ -325,14 +325,19 @@ class Replica:
 
     def _restamp_future_tombstones(self, plate: str, physical: int) -> None:
         """Make every tombstone of this plate earlier than the next local event. An exit that is
-        dated too far in the future is recorded again with the current time."""
+        dated too far in the future is recorded again, `AHEAD_MS_MAX` before the current time.
+
+        The margin is for another node that records the same entry a moment earlier, or by a
+        slightly slower clock. The earliest of those entries counts, and the exit must not hide it.
+        """
         tombstones = self.state.stays.tombstones_of(plate)
         if not tombstones:
             return
         self.state.clock.merge(max(tombstone[TIME] for tombstone in tombstones))
         for tombstone in tombstones:
             if tombstone[TIME] > self.state.clock.last:
-                event = self._mint(restamped_exit(tombstone), physical)
+                time = from_ms(max(1, physical - AHEAD_MS_MAX))
+                event = self._make(restamped_exit(tombstone), time)
                 self.intended_times_ms[event.origin, event.seq] = physical_ms(tombstone[TIME])
 
     def mint_at(self, body: Body, time: HybridTime) -> Event:

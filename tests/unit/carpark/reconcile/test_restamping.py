@@ -677,3 +677,28 @@ def test_a_request_id_that_arrives_with_an_old_time_waits_for_a_restamp() -> Non
     assert a.ask(Track("KB1", 1, REQUEST), Entry).warnings == ("repeated",)
     stage.pass_ms(4_000)
     assert REQUEST not in a.node.state.stays.requests
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("apart_ms", [2, 3_000])
+def test_an_entry_that_two_nodes_record_outlives_their_restamps_of_a_future_exit(apart_ms) -> None:
+    """A camera posts to both nodes, and the earlier of their two entries counts."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", gates=1)
+    stage.partition("c")
+    c.skew_ms = TEN_YEARS_MS
+    c.start()
+    stage.pass_ms(6_000)
+    visit = c.track("KA1"), c.exit("KA1")
+    stage.heal()
+    wait_until(
+        stage, lambda: all(it.node.state.context.contains(*visit[1]) for it in (a, b)), 9_000
+    )
+    c.stop()
+    stage.partition("a")
+    for box in (a, b):
+        box.track("KA1", REQUEST)
+        assert box.lines("redated")
+        stage.pass_ms(apart_ms)
+    heal_and_sync(stage)
+    assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
