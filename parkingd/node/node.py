@@ -41,6 +41,7 @@ from parkingd.carpark.operator.version_guard import keep_guard
 from parkingd.carpark.operator.waiting_drivers import refusal_of_click
 from parkingd.carpark.routing.delegated_forms import LaneCommand
 from parkingd.core.lot.access import Access
+from parkingd.core.lot.registers import SHARE
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
@@ -920,10 +921,12 @@ class Node:
     # --- pauses --------------------------------------------------------------------------
 
     def _begin(self, now: Now) -> None:
-        """Note the time, and handle a pause of the process. Every entry point calls this first, so
-        the first call after a pause detects the pause."""
+        """Note the time and the free spaces, and handle a pause of the process. Every entry point
+        calls this first, so the first call after a pause detects the pause."""
         gap_ms = now.mono_ms - self._now.mono_ms
         self._now = now
+        if self._shared.replica.state.metadata.apart == SHARE:
+            self._fair_shares.sample_free(now)
         if gap_ms > self.settings.pause_guard_ms:
             self._pause_recovery.on_pause(gap_ms, now)
             if self.state.metadata.is_likely:

@@ -137,6 +137,12 @@ class FairShares:
             self._waiting_ms[member.name] = now.mono_ms
             self._missed[member.name] = self._shared.replica_id, self._shared.replica.durable_seq
 
+    def sample_free(self, now: Now) -> None:
+        """Record the free spaces before an input changes them. A timer would be too late: cars can
+        fill spaces at once that a member has just seen free."""
+        if self._shared.has_lot and not self._own_goodbye.is_in_force:
+            self._sizes.sample_free(now)
+
     def tick(self, now: Now) -> None:
         """Reserve the shares of silent members, and release those of members that are back."""
         if self._own_goodbye.is_in_force:
@@ -146,7 +152,6 @@ class FairShares:
             self._shares.clear()
             self._divisions.clear()
         elif not self._own_goodbye.is_in_force:
-            self._sizes.tick(now)
             departed = self._shared.goodbyes().keys()
             for member in self._shared.members.all():
                 if member.lot == self._shared.lot:

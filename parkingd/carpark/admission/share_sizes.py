@@ -49,7 +49,7 @@ class ShareSizes:
         self._peaks: deque[_Peak] = deque()
         """The recent numbers of free spaces, descending, each with the time it was last seen."""
 
-    def tick(self, now: Now) -> None:
+    def sample_free(self, now: Now) -> None:
         """Record the present number of free spaces. Earlier numbers are kept for as long as it may
         take to notice that a member no longer hears this side."""
         free, peaks = self._shared.replica.state.free, self._peaks

@@ -555,3 +555,41 @@ def test_a_member_that_heard_both_ends_of_a_broken_link_keeps_its_whole_share() 
     a.start(knows=["b", "c"])
     stage.pass_ms(8_000)
     assert inside + arrive(stage, a, b, c, cars=20) <= 3 * SPACES + 3
+
+
+def enable_the_rule(box: Box) -> None:
+    box.ask(SetSpaces(100, None), Change)
+    box.stage.pass_ms(10_000)
+    box.ask(SetRule("apart", "share", None), Change)
+
+
+def add_spaces(box: Box) -> None:
+    box.ask(SetRule("apart", "share", None), Change)
+    box.stage.pass_ms(10_000)
+    box.ask(SetSpaces(100, None), Change)
+
+
+def let_all_cars_leave(box: Box) -> None:
+    enable_the_rule(box)
+    plates = [f"KC{number}" for number in range(90)]
+    for plate in plates:
+        box.track(plate)
+    box.stage.pass_ms(10_000)
+    for plate in plates:
+        box.exit(plate)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("change", [enable_the_rule, add_spaces, let_all_cars_leave])
+@pytest.mark.parametrize("changed_at", "ac")
+def test_a_partition_and_a_rush_right_after_a_change_leave_a_member_its_share(
+    change, changed_at: str
+) -> None:
+    """Neither a heartbeat nor a timer lies between the change and the first cars."""
+    stage = Stage()
+    a, b, c = stage.found("a", "b", "c", spaces=SPACES, gates=6)
+    change(stage.boxes[changed_at])
+    stage.partition("c")
+    inside = arrive(stage, a, b, cars=40)
+    stage.pass_ms(4_000)
+    assert 97 <= inside + sum(fill(stage, box) for box in (a, b, c)) <= 103
