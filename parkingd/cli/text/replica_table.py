@@ -30,12 +30,12 @@ def _lines(replicas: ReplicaList) -> Iterator[str]:
         yield "  ".join(map(str.ljust, row, widths)).rstrip()
     yield ""
     log, tombstones = words.kept(replicas)
-    yield words.label(replicas, "received") + ", ".join(words.received(replicas).values())
-    yield words.label(replicas, "keeps") + log
-    yield words.label(replicas) + tombstones
+    yield f"received  {', '.join(words.received(replicas).values())}"
+    yield f"kept      {log}"
+    yield f"          {tombstones}"
     for at, delivery in enumerate(reversed(replicas.deliveries[-DELIVERIES_SHOWN:])):
-        label = words.label(replicas, "" if at else "last got")
-        yield f"{label}{words.delivery_words(delivery)}, {words.age_words(delivery.age_s)}"
+        label = "" if at else "latest"
+        yield f"{label:<10}{words.delivery_words(delivery)}, {words.age_words(delivery.age_s)}"
 
 
 def _cells(row: Replica, replicas: ReplicaList) -> list[str]:

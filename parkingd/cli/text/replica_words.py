@@ -120,13 +120,6 @@ def state_of(row: Replica, *, is_brief: bool = False) -> str:
     return row.state
 
 
-def label(replicas: ReplicaList, verb: str = "") -> str:
-    """The start of a line about the answering node, such as ``gary keeps``. All labels have one
-    width; without a verb, the label is blank."""
-    text = f"{replicas.node} {verb}" if verb else ""
-    return text.ljust(len(f"{replicas.node} received  "))
-
-
 def age_words(age_s: float | None) -> str:
     """``now``, ``0.4s ago``, ``14s ago``, or ``-`` if the age is not known."""
     if age_s is None:

@@ -70,7 +70,7 @@ def _last_known(model: Model, ui: Ui, width: int) -> Drawing:
 
 
 def _labelled(answer: ReplicaList, verb: str, *parts: Part) -> Line:
-    return line((words.label(answer, verb), "dim"), *parts)
+    return line((_label(answer, verb), "dim"), *parts)
 
 
 def _received(answer: ReplicaList) -> Line:
@@ -84,7 +84,7 @@ def _received(answer: ReplicaList) -> Line:
 def _kept(answer: ReplicaList, width: int, *, is_brief: bool) -> list[Line]:
     if is_brief and width >= BRIEF_FROM_WIDTH:
         together = ", ".join(words.kept(answer, names_max=1))
-        fits = width_of(words.label(answer) + together) <= width
+        fits = width_of(_label(answer) + together) <= width
         return [_labelled(answer, "keeps", together if fits else words.kept_briefly(answer))]
     log, tombstones = words.kept(answer, NAMES_MAX)
     return [_labelled(answer, "keeps", log), _labelled(answer, "", tombstones)]
@@ -141,3 +141,10 @@ def _groups_of_checksums(model: Model, ui: Ui) -> Drawing:
         summary = f"all {sum(len(group.nodes) for group in model.groups)} equal"
     note = line((f"{model.node} is too old to show version vectors", "dim"))
     return Drawing(summary, None, fixed(rows), foot=[*_traffic(model), note])
+
+
+def _label(replicas: ReplicaList, verb: str = "") -> str:
+    """The start of a line about the answering node, such as ``gary keeps``. All labels have one
+    width; without a verb, the label is blank."""
+    text = f"{replicas.node} {verb}" if verb else ""
+    return text.ljust(len(f"{replicas.node} received  "))

@@ -255,8 +255,8 @@ def test_the_command_prints_the_same_figures() -> None:
         "harry          20     20     20     current          now      abababab",
         "larry          18 -2  19 -1  20     lacks 3 at most  14s ago  abababab",
         "",
-        "gary received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
-        "gary keeps     3 log events (3 wait for larry)",
-        "               45000 tombstones (1000+ wait for larry)",
+        "received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
+        "kept      3 log events (3 wait for larry)",
+        "          45000 tombstones (1000+ wait for larry)",
     ]
     assert list(as_tsv(PARTITION))[-1].endswith("\tgary:18,harry:19,larry:20\tgary:2,harry:1")
