@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import os
 import shutil
+import subprocess
 
 import pytest
+
+from tests.support.polling import until
 
 WITH_PRIORITY = ("nice", "-n", "-10") if os.geteuid() == 0 else ()
 """A prefix for a script with time limits of its own, which a test cannot extend. As root, the
@@ -18,3 +21,14 @@ def program_or_skip(name: str) -> str:
     if found is None:
         pytest.skip(f"{name} is not installed here")
     return found
+
+
+def terminate(*processes: subprocess.Popen[bytes]) -> None:
+    """Repeat SIGTERM until these processes have ended. keepalived can miss one during its start."""
+
+    def have_ended() -> bool:
+        for process in processes:
+            process.terminate()
+        return all(process.poll() is not None for process in processes)
+
+    until(have_ended, "the programs end")

@@ -16,7 +16,8 @@ from typing import Final
 
 from tests import ROOT
 from tests.support.harness import frozen
-from tests.support.polling import TIMEOUT_S, until
+from tests.support.polling import until
+from tests.support.programs import terminate
 from tests.system.net.lab import TRIO, NetLab
 from tests.system.net.network import SUBNET, Machine, run
 
@@ -57,10 +58,7 @@ class SharedAddress:
         ]
 
     def close(self) -> None:
-        for process in self._keepalived:
-            process.terminate()
-        for process in self._keepalived:
-            process.wait(TIMEOUT_S)
+        terminate(*self._keepalived)
 
     def post(self) -> str | None:
         """Post a new car. Returns the node that answered, if the car was admitted."""

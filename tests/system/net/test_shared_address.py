@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import ExitStack, closing
 
 from tests.support.polling import until
-from tests.support.programs import program_or_skip
+from tests.support.programs import program_or_skip, terminate
 from tests.system.net.lab import NetLab, whole
 from tests.system.net.network import Machine, run
 from tests.system.net.shared_address import ADDRESS, FAULTS, SharedAddress, start_keepalived
@@ -35,7 +35,7 @@ def test_the_camera_learns_which_of_two_holders_remains(lab: NetLab) -> None:
     with ExitStack() as stack:
         for machine, name, interval_s in ((winner, "winner", 0.4), (loser, "loser", 40)):
             process = start_keepalived(machine, lab.root / name, advert_int=interval_s, **settings)
-            stack.callback(stack.enter_context(process).terminate)
+            stack.callback(terminate, process)
         camera_turns_to(winner)
         log = lab.root / "loser.log"
         until(lambda: "interval updated" in log.read_text(), "the loser hears the winner")

@@ -6,7 +6,7 @@ import sys
 from contextlib import ExitStack
 
 from tests.support.polling import until
-from tests.support.programs import program_or_skip
+from tests.support.programs import program_or_skip, terminate
 from tests.system.net.lab import NetLab
 from tests.system.net.network import SUBNET, run
 from tests.system.net.shared_address import ADDRESS, CAMERA, start_keepalived
@@ -54,7 +54,7 @@ def test_every_node_names_each_reason_why_the_address_would_not_move(lab: NetLab
 
     def keepalived(name: str) -> None:
         process = start_keepalived(lab.machines[name], lab.root / f"keepalived-{name}")
-        stack.callback(stack.enter_context(process).terminate)
+        stack.callback(terminate, process)
 
     with ExitStack() as stack:
         keepalived("a")

@@ -27,7 +27,7 @@ from tests.support.certificates import make_certificate
 from tests.support.http import NO_RESPONSE, Address, fetch
 from tests.support.inbox import received
 from tests.support.polling import until
-from tests.support.programs import program_or_skip
+from tests.support.programs import program_or_skip, terminate
 from tests.system.net.lab import Document, NetLab, last, whole
 from tests.system.net.lanes import API_PORT, PROMISED_S, RELAY_PORT
 from tests.system.net.network import Machine, kill_processes, run
@@ -156,7 +156,7 @@ class Site:
         return self._owned(subprocess.Popen([*machine.prefix, *words], cwd=ROOT, **quiet))
 
     def _owned(self, process: subprocess.Popen[bytes]) -> subprocess.Popen[bytes]:
-        self._cleanup.callback(self._cleanup.enter_context(process).terminate)
+        self._cleanup.callback(terminate, process)
         return process
 
     def _repeat(self, pause_s: float, action: Callable[[], object]) -> None:
@@ -227,8 +227,7 @@ class Site:
 
     def stop_keepalived(self, name: str) -> None:
         self._without_keepalived.add(name)
-        self._keepalived[name].terminate()
-        self._keepalived[name].wait()
+        terminate(self._keepalived[name])
 
     # --- what drivers and operators see --------------------------------------------------
 
