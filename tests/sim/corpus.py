@@ -27,6 +27,7 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
     ("site", 44): "the policy forgiving admits a car that is inside and like a listed plate",
     ("exact", 881015): "the first car of a permit comes again while the second is inside",
     ("exact", 563438031): "the ticket of the permit's other car, which is inside, has not begun",
+    ("exact", 132078583): "one copy of a request is denied, and a later copy is admitted",
     ("storm", 15): "one plate is inside both with and without its region",
 }
 """Seed -> the rare state that it reached."""

@@ -231,7 +231,9 @@ class PastOracle:
 
     def _check_drivers(self, workload: Workload, shown: list[Occurrence]) -> None:
         """Without faults, a confirmed entry or exit has a line, unless it has counted as a second
-        reading. A car that was turned away, or that no camera saw, has none."""
+        reading. A car that was turned away, or that no camera saw, has none. But a request that
+        goes to several nodes may be denied first, and admitted after a rule has changed."""
+        admitted = self._cluster.checkers.acknowledged_entries
         requests = {it.request for it in shown if it.type in COLUMNS and it.type not in DENIALS}
         bodies = (it.body for it in self._cluster.checkers.history.events.values())
         read_again = {it.request for it in bodies if isinstance(it, Removal)}
@@ -239,7 +241,7 @@ class PastOracle:
         for car in (it for it in workload.cars if it.plate not in erased):
             for event in car.events:
                 if event.request in requests:
-                    is_right = event.happened and event.recorded
+                    is_right = event.recorded and (event.happened or event.request in admitted)
                 else:
                     is_right = not event.acknowledged or event.request in read_again
                 if not is_right:
