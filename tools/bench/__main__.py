@@ -7,20 +7,20 @@ status is 1 only if a run itself failed.
 from __future__ import annotations
 
 import argparse
-import atexit
 import json
-import shutil
 import signal
 import sys
-import tempfile
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from tests.system.upgrade.release import COMMITS, installed
+from tests.system.upgrade.release import COMMITS
 from tools.bench import (
     arrivals,
+    calls,
+    comparison,
     cost,
     dashboard,
     estimate,
@@ -55,12 +55,14 @@ from tools.bench import (
 from tools.bench.drivers import row as drivers
 from tools.bench.figures import BenchError, Figure, Unavailable, table
 from tools.bench.processes import Lot
+from tools.bench.versions import TREE, VERSIONS, use
 
 Measure = Callable[..., list[Figure]]
 
 ROWS: Final[dict[str, Measure]] = {
     "latency": latency.measure,
     "idlecpu": latency.measure_idle,
+    "calls": calls.measure,
     "stream": stream.measure,
     "regulars": stream.measure_regulars,
     "import": importing.measure,
@@ -111,6 +113,12 @@ LONG: Final = ("join1m",)
 PAIRED: Final = (
     "latency",
     "idlecpu",
+    "calls",
+    "stream",
+    "memory",
+    "lane",
+    "lanebusy",
+    "command",
     "import",
     "restart",
     "kill",
@@ -135,21 +143,24 @@ def main() -> int:
     if args.profile is not None:
         args.profile.mkdir(parents=True, exist_ok=True)
     if args.release is not None:
-        folder = Path(tempfile.mkdtemp(prefix="pkb-release"))
-        atexit.register(shutil.rmtree, folder)
-        Lot.python = (installed(args.release, folder).python, "-P")
-        Lot.release = args.release
+        use(args.release)
         print(f"daemons        version {args.release}")
     here = machine.describe(args.directory)
     print(machine.text(here), end="\n\n", flush=True)
     figures: list[Figure] = []
+    pairs: list[comparison.Pair] = []
+    runs = 1 if args.quick else args.runs
     missing: list[dict[str, str]] = []
     failed = stopped = False
     for name in args.rows:
         begun = time.monotonic()
         print(f"{name} ...", end=" ", file=sys.stderr, flush=True)
         try:
-            figures += ROWS[name](1 if args.quick else args.runs, quick=args.quick)
+            measure = partial(ROWS[name], quick=args.quick)
+            if args.compare:
+                pairs += comparison.compare(partial(measure, 1), args.compare, runs)
+            else:
+                figures += measure(runs)
         except Unavailable as reason:
             missing.append({"row": name, "not_measured": str(reason)})
         except (BenchError, AssertionError, OSError) as error:
@@ -162,9 +173,22 @@ def main() -> int:
         if stopped:
             break
     here["load_at_end"] = machine.load()
+    _report(args, here, figures, pairs, missing)
+    return STOPPED if stopped else int(failed)
+
+
+def _report(
+    args: argparse.Namespace,
+    here: dict[str, Any],
+    figures: list[Figure],
+    pairs: list[comparison.Pair],
+    missing: list[dict[str, str]],
+) -> None:
     print(f"load_at_end    {here['load_at_end']}\n")
     if figures:
         print(table(figures))
+    if pairs:
+        print(comparison.table(pairs, args.compare))
     for entry in missing:
         row, why = entry["row"], entry.get("failed") or entry["not_measured"]
         print(f"{row}: {'FAILED' if 'failed' in entry else 'not measured'}: {why}")
@@ -174,8 +198,9 @@ def main() -> int:
             "figures": [figure.document() for figure in figures],
             "missing": missing,
         }
+        if args.compare:
+            document |= {"versions": args.compare, "pairs": [pair.document() for pair in pairs]}
         args.json.write_text(json.dumps(document, indent=2) + "\n")
-    return STOPPED if stopped else int(failed)
 
 
 def _arguments() -> argparse.Namespace:
@@ -186,11 +211,20 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="one short run each, fewer cars")
     parser.add_argument("--directory", type=Path, help="parent of the daemons' data directories")
     parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
-    parser.add_argument(
-        "--release", choices=COMMITS, help=f"measure this version's daemons in {', '.join(PAIRED)}"
+    versions = parser.add_mutually_exclusive_group()
+    versions.add_argument(
+        "--release", choices=COMMITS, help=f"measure this version's programs in {', '.join(PAIRED)}"
+    )
+    versions.add_argument(
+        "--compare",
+        nargs=2,
+        choices=VERSIONS,
+        metavar=("OLD", "NEW"),
+        help=f"alternate runs of those rows with two versions; each is a release or {TREE}",
     )
     args = parser.parse_args()
-    if args.rows is None and args.release is not None:
+    is_paired = args.release or args.compare
+    if args.rows is None and is_paired:
         args.rows = list(PAIRED)
     elif args.rows is None:
         args.rows = [name for name in ROWS if not (args.quick and name in LONG)]
@@ -198,8 +232,8 @@ def _arguments() -> argparse.Namespace:
         args.rows = args.rows.split(",")
     if sys.platform != "linux":
         parser.error("the benchmark requires Linux: it inspects processes through /proc and `ss`")
-    if args.release is not None and not set(args.rows) <= set(PAIRED):
-        parser.error(f"--release works only with the rows {', '.join(PAIRED)}")
+    if is_paired and not set(args.rows) <= set(PAIRED):
+        parser.error(f"--release and --compare work only with the rows {', '.join(PAIRED)}")
     unknown = [name for name in args.rows if name not in ROWS]
     if unknown or args.runs < 1:
         parser.error(f"unknown row {unknown[0]!r}" if unknown else "--runs must be at least 1")

@@ -61,16 +61,21 @@ class Figure:
         }
 
 
-def table(figures: Sequence[Figure]) -> str:
-    """The figures as aligned text, notes below."""
-    rows = [HEAD, *(_cells(figure) for figure in figures)]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(HEAD))]
+def aligned(rows: Sequence[Sequence[str]]) -> list[str]:
+    """The lines of a table whose first row is its head."""
+    widths = [max(len(row[column]) for row in rows) for column in range(len(rows[0]))]
     lines = [
         "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip()
         for row in rows
     ]
     lines.insert(1, "  ".join("-" * width for width in widths))
-    lines += [
+    return lines
+
+
+def table(figures: Sequence[Figure]) -> str:
+    """The figures as aligned text, notes below."""
+    lines = [
+        *aligned([HEAD, *map(_cells, figures)]),
         "",
         "peer: another program, measured in the same run",
     ]

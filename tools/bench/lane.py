@@ -5,7 +5,6 @@ Each post has a new connection, and its time begins before that. The relay's own
 
 from __future__ import annotations
 
-import json
 import signal
 import subprocess
 import sys
@@ -21,11 +20,11 @@ from threading import Event
 from typing import Final
 
 from tests.support.harness import frozen
-from tests.support.http import Connection, fetch
+from tests.support.http import Connection
 from tests.system.net.network import Machine, Network, refusal
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Figure, Unavailable, shown
-from tools.bench.lane_site import PATH, TOKEN, Lane, lane, server
+from tools.bench.lane_site import ANSWER_S, PATH, TOKEN, Lane, lane, server
 from tools.bench.list_forms import BASIC_FORM, write_list
 from tools.bench.list_import import CARS, CARS_QUICK
 from tools.bench.processes import ctl_command
@@ -35,7 +34,6 @@ POSTS: Final = 200
 POSTS_QUICK: Final = 30
 GAP_S: Final = (0.010, 0.040)
 """The range of the random gap between posts, so that they are in step with no timer."""
-ANSWER_S: Final = 10.0
 
 PAGES: Final = 20
 PAGE_PATHS: Final = ("/v1/status", "/v1/gates", "/v1/day")
@@ -131,13 +129,7 @@ def measure_faults(runs: int, *, quick: bool) -> list[Figure]:
 
 def _post_ms(it: Lane, address: str, rng: Random) -> float:
     time.sleep(rng.uniform(*GAP_S))
-    body = it.reading().encode()
-    headers = {"Authorization": f"Token {TOKEN}", "Content-Type": "application/json"}
-    begun_s = time.time()
-    answer = fetch(address, PATH, body, headers, timeout_s=ANSWER_S).text
-    if answer and json.loads(answer).get("barrier") != "opened":
-        raise BenchError(f"the barrier did not open: {answer}")
-    return it.pulse_after_s(begun_s) * 1000
+    return it.post_ms(address)
 
 
 @contextmanager

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime
@@ -13,12 +14,14 @@ from threading import Thread
 from typing import Final
 
 from tests import ROOT
+from tests.support.http import fetch
 from tests.system.net.network import Machine
 from tools.bench.cars import cars
 from tools.bench.figures import BenchError
 from tools.bench.processes import Lot, ctl_command
 from tools.bench.site import FLAGS, NAMES, Site
 
+ANSWER_S: Final = 10.0
 GATE: Final = 1
 PATH: Final = f"/v1/gates/{GATE}/plates"
 TOKEN: Final = "a-token-for-the-camera-0123456789"
@@ -54,6 +57,16 @@ class Lane:
         now = datetime.now(UTC).isoformat()
         return json.dumps({"data": {"camera_id": "north", "timestamp": now, "results": [result]}})
 
+    def post_ms(self, address: str) -> float:
+        """Post a new car to this address. Returns the time until the relay had its command."""
+        body = self.reading().encode()
+        headers = {"Authorization": f"Token {TOKEN}", "Content-Type": "application/json"}
+        begun_s = time.time()
+        answer = fetch(address, PATH, body, headers, timeout_s=ANSWER_S).text
+        if answer and json.loads(answer).get("barrier") != "opened":
+            raise BenchError(f"the barrier did not open: {answer}")
+        return self.pulse_after_s(begun_s) * 1000
+
     def pulse_after_s(self, begun_s: float) -> float:
         """The time from this `time.time` until the relay had its next command."""
         lines = self._log.read_text().splitlines()
@@ -85,10 +98,10 @@ def lane(
         with server(*(at.prefix if machines else ()), *program) as relay:
             site = Site(lot, seed=0, machines=machines, mdns=mdns)
             devices.write_text(tables % (GATE, relay))
-            _ctl(lot, NAMES[0], "devices", "apply", str(devices))
+            ctl(lot, NAMES[0], "devices", "apply", str(devices))
             for name in NAMES:
-                _ctl(lot, name, "wait", "--for", "synced")
-            _ctl(lot, NAMES[0], "devices", "test", str(GATE))
+                ctl(lot, name, "wait", "--for", "synced")
+            ctl(lot, NAMES[0], "devices", "test", str(GATE))
             yield Lane(site, relay, log)
 
 
@@ -106,7 +119,8 @@ def server(*words: str) -> Iterator[str]:
             process.kill()
 
 
-def _ctl(lot: Lot, name: str, *words: str) -> None:
+def ctl(lot: Lot, name: str, *words: str) -> None:
+    """Run parkingd-ctl at this node. Raises BenchError if it fails."""
     command = [ctl_command(), "--name", name, *words]
     ended = subprocess.run(
         command, env=lot.environment(), capture_output=True, text=True, check=False

@@ -24,7 +24,7 @@ from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Unavailable
 
 CLUSTER: Final = "default"
-START_S: Final = 20.0
+START_S: Final = 60.0
 POLL_S: Final = 0.02
 TICK_S: Final = 1 / os.sysconf("SC_CLK_TCK")
 
@@ -51,7 +51,7 @@ def status_bytes(pid: int, key: str) -> int:
 
 def ctl_command() -> str:
     """The parkingd-ctl of the version under test. Raises Unavailable if it is missing."""
-    beside = Path(sys.executable).with_name("parkingd-ctl")
+    beside = Path(Lot.python[0]).with_name("parkingd-ctl")
     command = str(beside) if beside.exists() else shutil.which("parkingd-ctl")
     if command is None:
         raise Unavailable("parkingd-ctl is not installed")
