@@ -54,7 +54,15 @@ from parkingd.core.events.kinds import (
     Unknown,
     group_in,
 )
-from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_RAW, ORIGIN, PLATE, Stay, effect_dot
+from parkingd.core.events.records import (
+    EXTRA_FIELDS,
+    EXTRA_FLAGS,
+    EXTRA_RAW,
+    ORIGIN,
+    PLATE,
+    Stay,
+    effect_dot,
+)
 from parkingd.core.lot.groups import shown_setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, REMAINING, HandCount
 from parkingd.core.lot.metadata import FOUNDING_KEYS, is_guard, is_known_register, stored_value
@@ -371,6 +379,8 @@ class Journal:
             type_, detail = _ENTERED[0 if extra is None else extra[EXTRA_FLAGS]]
             if extra is not None and extra[EXTRA_RAW] is not None:
                 detail += _text(extra[EXTRA_RAW], plate)
+            if extra is not None and (later := extra[EXTRA_FIELDS:]) and (group := group_in(later)):
+                detail += ((GROUP, group),)
             if (at_ms := time >> COUNTER_BITS) > latest_ms:
                 at_ms, detail = wall_ms, (*detail, (AHEAD, at_ms - wall_ms))
             number += 1

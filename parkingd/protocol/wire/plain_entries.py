@@ -1,8 +1,8 @@
 """Bulk encoding and validation of entries, as an import creates them.
 
 An entry is *plain* if it replaces no stay or tombstone, does not repeat an earlier entry, and has
-no field of a later version. A node applies a batch of plain entries as a whole, without building
-their events.
+no appended field but its group. A node applies a batch of plain entries as a whole, without
+building their events.
 """
 
 from __future__ import annotations
@@ -12,8 +12,15 @@ from itertools import count
 from typing import Final, TypeAlias
 
 from parkingd.core.cars.stays import shared_extra
-from parkingd.core.events.kinds import FLAG_ADMITTED, FLAG_IMPORTED, FLAG_MERGED, Enter, Event
-from parkingd.core.events.records import EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
+from parkingd.core.events.kinds import (
+    FLAG_ADMITTED,
+    FLAG_IMPORTED,
+    FLAG_MERGED,
+    Enter,
+    Event,
+    group_in,
+)
+from parkingd.core.events.records import EXTRA_FIELDS, EXTRA_FLAGS, EXTRA_SINCE, Stay, StayExtra
 from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.wire import checks
@@ -54,8 +61,8 @@ Events: TypeAlias = Sequence[Event] | PlainEntries
 
 def plain_body(plate: str, gate: int, cause: bytes | None, extra: StayExtra | None) -> Enter:
     """The plain entry that makes a stay with these fields."""
-    raw, since, flags, *_ = extra or _NO_EXTRA
-    return Enter(plate, gate, cause, (), raw, since, flags)
+    raw, since, flags, *later = extra or _NO_EXTRA
+    return Enter(plate, gate, cause, (), raw, since, flags, tuple(later))
 
 
 def new_entries(
@@ -82,9 +89,9 @@ def entry_arrays(entries: PlainEntries) -> list[tuple[object, ...]]:
 
 
 def _field_count(extra: StayExtra) -> int:
-    """The length of an entry's array, which ends with the fields raw, since and flags."""
-    if extra[EXTRA_FLAGS]:
-        return _FIELDS
+    """The length of an entry's array, which ends with the fields of ``extra``."""
+    if extra[EXTRA_FLAGS] or extra[EXTRA_FIELDS:]:
+        return _FIELDS - EXTRA_FIELDS + len(extra)
     if extra[EXTRA_SINCE] is not None:
         return _FIELDS - 1
     return _FIELDS - 2
@@ -97,10 +104,11 @@ def plain_entries(
     WireError for an invalid value."""
     stays: list[Stay] = []
     for seq, row in enumerate(rows, first):
-        if not _FIELDS_MIN <= len(row) <= _FIELDS:
+        later = row[_FIELDS:]
+        if len(row) < _FIELDS_MIN or (later and later != ("", group_in(later))):
             return None
         omitted = _DEFAULTS[len(row) - _FIELDS_MIN :]
-        kind, time, plate, gate, cause, covers, raw, since, flags = row + omitted
+        kind, time, plate, gate, cause, covers, raw, since, flags = row[:_FIELDS] + omitted
         if type(kind) is not int or kind != KIND_ENTER or covers != ():
             return None
         extra = (
@@ -115,7 +123,7 @@ def plain_entries(
             checks.plate(plate),
             checks.integer(gate, 0, GATES_MAX, "gate"),
             checks.optional_request_id(cause, "cause"),
-            shared_extra(extra),
+            (*extra, *later) if later else shared_extra(extra),
         )
         stays.append(stay)
     return PlainEntries(stays)

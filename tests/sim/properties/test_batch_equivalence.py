@@ -7,7 +7,8 @@ from random import Random
 import pytest
 
 from parkingd.carpark.readings.car_events.entries import NewCars
-from parkingd.protocol.api.commands import ForgetPlate, RecordExit, Track
+from parkingd.protocol.api.commands import ForgetPlate, ListPlate, RecordExit, SetLimit, Track
+from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (
@@ -38,6 +39,11 @@ def play(seed, batch_size):
     """Run a random workload, submitting the requests in batches of ``batch_size``."""
     dice, stage = Random(seed), Stage()
     a, b = stage.found("a", "b", spaces=60)
+    if seed % 2:
+        for plate in REGULARS[::2]:
+            a.submit(ListPlate(ListRow(1, plate, group="staff")))
+        a.submit(SetLimit("staff", 3, None))
+        assert a.node.state.plate_list.entries
     for turn in range(1, 9):
         now = a.now
         batch = [(1_000 * turn + n, draw(dice, now), now.mono_ms + 99) for n in range(25)]

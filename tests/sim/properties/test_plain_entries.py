@@ -40,6 +40,7 @@ pytestmark = pytest.mark.slow
 ORIGIN, OTHER = 5, 6
 
 nothing = st.just(())
+groups = st.sampled_from([(), ("", "staff"), ("", "Gäste"), ("", "")])
 plain = st.builds(
     Enter,
     plates,
@@ -49,7 +50,7 @@ plain = st.builds(
     raws,
     optional_walls,
     st.integers(0, 7),
-    nothing,
+    groups,
 )
 packed_plain = st.builds(
     lambda time, body: codec.pack_event(Event(ORIGIN, 1, time, body)), times, plain
@@ -89,6 +90,12 @@ def test_a_batch_of_uniform_entries_is_validated_too(flags, covers):
         assert entries is None
 
 
+@pytest.mark.parametrize("later", [("",), ("ann",), ("ann", "staff"), ("", {}), ("", "staff", 1)])
+def test_an_entry_with_other_appended_fields_than_a_group_is_not_plain(later):
+    packed = msgpack.packb((KIND_ENTER, 1, "A1", 1, None, (), None, None, 0, *later))
+    assert codec.unpack_entries_untrusted(ORIGIN, 1, [packed]) is None
+
+
 @settings(max_examples=200, deadline=None)
 @given(
     st.lists(packed_plain, max_size=3),
@@ -124,7 +131,7 @@ entered = st.builds(
     st.none() | st.just("a 1"),
     st.none(),
     st.integers(0, 3),
-    nothing,
+    groups,
 )
 erased = entered.map(lambda body: body._replace(plate=erased_key(body.plate)))
 

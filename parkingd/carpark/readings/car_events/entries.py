@@ -129,8 +129,8 @@ class NewCars:
     def key_of(
         self, text: str, gate: int, request: bytes, at: HybridTime | None = None
     ) -> str | None:
-        """The key of this plate if its car is outside and in no group, its request is new, and the
-        gate exists. ``at`` is when the car came, and None means now."""
+        """The key of this plate if its car is outside, its request is new, and the gate exists.
+        ``at`` is when the car came, and None means now."""
         time = self._now if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (
@@ -140,7 +140,6 @@ class NewCars:
             or request in self._requests
             or plate in UNREAD_WORDS
             or not self._replica.state.stays.is_outside(plate, request, time)
-            or (self._has_list and _group_at(self._replica, plate, at, self._physical_ms))
         ):
             return None
         return plate
@@ -156,8 +155,10 @@ class NewCars:
     ) -> None:
         """Add an entry that `key_of` accepted. The arguments are those of `mint_entry`."""
         extra = self._usual_extra
-        if text != plate or since_ms is not None:
-            extra = (text if text != plate else None, since_ms, self._flags)
+        group = _group_at(self._replica, plate, at, self._physical_ms) if self._has_list else ""
+        if group or text != plate or since_ms is not None:
+            later = with_group((), group) if group else ()
+            extra = (text if text != plate else None, since_ms, self._flags, *later)
         self._entries[plate] = plate, gate, request, extra
         self._requests.add(request)
         self._times.append(at)
