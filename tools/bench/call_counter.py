@@ -2,7 +2,10 @@
 
 Calls of Python functions and of built-in functions count, in all threads. The count is kept in a
 memory-mapped file, so reading it does not disturb the process. Any release can run under this
-script, because it imports only the standard library.
+script, because it imports nothing else of the working tree.
+
+The routine comparison of journals is switched off. It counts the whole current quarter of an hour
+again, so its cost depends on the time of day, and on which car is in flight.
 """
 
 from __future__ import annotations
@@ -12,12 +15,26 @@ import os
 import runpy
 import sys
 import threading
+from contextlib import suppress
+from importlib import import_module
 from pathlib import Path
+from typing import Final
+
+JOURNAL_PULL: Final = ("journal_sync.pull", "past_exchange.copying")
+"""The module that compares journals, and its name up to version 0.5.0."""
 
 
 def calls_of(folder: Path, pid: int) -> int:
     """The calls of this process so far."""
     return int.from_bytes((folder / str(pid)).read_bytes(), sys.byteorder)
+
+
+def _stop_routine_rounds() -> None:
+    for name in JOURNAL_PULL:
+        with suppress(ModuleNotFoundError):
+            vars(import_module(f"parkingd.protocol.history.{name}"))["ROUND_MS"] *= 1_000
+            return
+    sys.exit("this version has none of the modules in JOURNAL_PULL")
 
 
 def main() -> None:
@@ -31,6 +48,7 @@ def main() -> None:
         if event in {"call", "c_call"}:
             counter[0] += 1
 
+    _stop_routine_rounds()
     threading.setprofile(count)
     sys.setprofile(count)
     runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)

@@ -2,13 +2,15 @@
 
 A figure is the sum over all threads of the lane's three daemons. Cars come at a fixed, slow pace,
 so that no two share a commit or a frame on any machine. The calls of an equally long idle time are
-subtracted, which leaves the work that the nodes defer in the figure.
+subtracted. Each case has a new site, whose nodes count their journals once, after the last car.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from functools import partial
 from itertools import islice
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -16,62 +18,75 @@ from typing import Final
 from unittest.mock import patch
 
 from tools.bench import call_counter
-from tools.bench.cars import Row, ask
+from tools.bench.cars import Row, ask, wait_until_counted
 from tools.bench.figures import Figure
 from tools.bench.lane_site import Lane, ctl, lane
 from tools.bench.processes import Lot
 
-WINDOW_S: Final = 20.0
-"""A multiple of the 10 s after which the nodes compare their journals."""
-WINDOW_QUICK_S: Final = 2.0
+CARS: Final = 100
+CARS_QUICK: Final = 10
+WARM_UP_CARS: Final = 10
 GAP_S: Final = 0.2
 """The time from one car to the next."""
 
-CASES: Final = ("an idle second", "a `track`", "a camera's car", "a `track` of a car in a group")
+Case = Callable[[Lane, str], Callable[[], object]]
+"""Prepares the node with this name, and returns the function that sends it one car."""
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Count every case in each run."""
-    samples = []
+    cars = CARS_QUICK if quick else CARS
+    cases: dict[str, Case] = {
+        "a `track`": lambda it, name: partial(_track, it, name, it.site.rows),
+        "a `track` of a car in a group": _in_group,
+        "a camera's car": lambda it, name: partial(it.post_ms, it.api(name)),
+    }
+    values: dict[str, list[float]] = defaultdict(list)
     for _ in range(runs):
-        with (
-            TemporaryDirectory() as folder,
-            patch.object(Lot, "python", (Lot.python[0], "-P", call_counter.__file__, folder)),
-            lane() as it,
-        ):
-            samples.append(_count_cases(it, Path(folder), WINDOW_QUICK_S if quick else WINDOW_S))
+        calls, took_s = _count(lambda *_: lambda: None, cars)
+        values["an idle second"].append(idle := calls / took_s)
+        for what, case in cases.items():
+            calls, took_s = _count(case, cars)
+            values[what].append((calls - idle * took_s) / cars)
     return [
-        Figure("calls", f"{case}, at three nodes together", "calls", values)
-        for case, values in zip(CASES, zip(*samples, strict=True), strict=True)
+        Figure("calls", f"{what}, at three nodes together", "calls", tuple(each))
+        for what, each in values.items()
     ]
 
 
-def _count_cases(it: Lane, folder: Path, window_s: float) -> list[float]:
-    site = it.site
-    name = site.others(it.owner())[0].name
-    api, cars = it.api(name), round(window_s / GAP_S)
+def _track(it: Lane, name: str, rows: Iterator[Row]) -> None:
+    _, plate, gate, _, request = next(rows)
+    ask(it.site.clients[name], "track", {"plate": plate, "gate": gate, "request": request})
 
-    def total() -> int:
-        return sum(call_counter.calls_of(folder, node.pid) for node in site.nodes.values())
 
-    def count(action: Callable[[], object]) -> tuple[int, float]:
-        _repeat(action, cars // 2)  # Fills caches, and ends the deferred work of the last case.
-        before, begun_s = total(), time.monotonic()
-        _repeat(action, cars)
-        return total() - before, time.monotonic() - begun_s
+def _in_group(it: Lane, name: str) -> Callable[[], None]:
+    holders = list(islice(it.site.rows, WARM_UP_CARS + CARS))
+    path = it.site.lot.home / "holders.csv"
+    path.write_text("plate\n" + "".join(f"{plate}\n" for _, plate, *_ in holders))
+    ctl(it.site.lot, name, "list", "import", str(path), "--group", "season")
+    return partial(_track, it, name, iter(holders))
 
-    def track(row: Row) -> None:
-        _, plate, gate, _, request = row
-        ask(site.clients[name], "track", {"plate": plate, "gate": gate, "request": request})
 
-    idle_calls, idle_s = count(lambda: None)
-    counts = [count(lambda: track(next(site.rows))), count(lambda: it.post_ms(api))]
-    holders, path = list(islice(site.rows, 2 * cars)), folder / "holders.csv"
-    path.write_text("\n".join(["plate", *(row[1] for row in holders), ""]))
-    ctl(site.lot, name, "list", "import", str(path), "--group", "season")
-    counts.append(count(lambda: track(holders.pop())))
-    idle = idle_calls / idle_s
-    return [idle, *((calls - idle * took_s) / cars for calls, took_s in counts)]
+def _count(case: Case, cars: int) -> tuple[int, float]:
+    """The calls and the seconds for these cars, at a node that does not own the camera's gate."""
+    with (
+        TemporaryDirectory() as folder,
+        patch.object(Lot, "python", (Lot.python[0], "-P", call_counter.__file__, folder)),
+        lane() as it,
+    ):
+        site = it.site
+        send_car = case(it, site.others(it.owner())[0].name)
+
+        def calls_after(times: int) -> int:
+            _repeat(send_car, times)
+            for client in site.clients.values():
+                wait_until_counted(client)
+            return sum(
+                call_counter.calls_of(Path(folder), node.pid) for node in site.nodes.values()
+            )
+
+        before, begun_s = calls_after(WARM_UP_CARS), time.monotonic()
+        return calls_after(cars) - before, time.monotonic() - begun_s
 
 
 def _repeat(action: Callable[[], object], times: int) -> None:

@@ -24,7 +24,7 @@ from tests.support.http import Connection
 from tests.system.net.network import Machine, Network, refusal
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Figure, Unavailable, shown
-from tools.bench.lane_site import ANSWER_S, PATH, TOKEN, Lane, lane, server
+from tools.bench.lane_site import PATH, TOKEN, Lane, lane, server
 from tools.bench.list_forms import BASIC_FORM, write_list
 from tools.bench.list_import import CARS, CARS_QUICK
 from tools.bench.processes import ctl_command
@@ -39,6 +39,8 @@ PAGES: Final = 20
 PAGE_PATHS: Final = ("/v1/status", "/v1/gates", "/v1/day")
 PAGE_EVERY_S: Final = 2.0
 """What the status page reads while the count changes, and how often."""
+PAGE_ANSWER_S: Final = 120.0
+"""Version 0.4.0 responds with the chart only when it has counted the imported cars."""
 
 FAULTS: Final = ("killed", "frozen", "cut off")
 
@@ -73,6 +75,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
     p50: list[float] = []
     p99: list[float] = []
     import_s: list[float] = []
+    pages_per_s: list[float] = []
     posts = 0
     for run in range(runs):
         rng = Random(run)
@@ -82,7 +85,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
             write_list(path, BASIC_FORM, run, CARS_QUICK if quick else CARS)
             command = [ctl_command(), "--name", node.name, "--timeout", "120", "import", str(path)]
             with (
-                _open_pages(str(node.address("ops"))),
+                _open_pages(str(node.address("ops"))) as answered_s,
                 subprocess.Popen(
                     command, env=lot.environment(), stdout=DEVNULL, stderr=DEVNULL
                 ) as job,
@@ -94,6 +97,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
                 while job.poll() is None:
                     took.append(_post_ms(it, api, rng))
                 import_s.append(time.monotonic() - begun_s)
+                pages_per_s.append(sum(at_s > begun_s for at_s in answered_s) / import_s[-1])
             if job.returncode != 0:
                 raise BenchError(f"the import ended with status {job.returncode}")
         posts += len(took)
@@ -104,6 +108,7 @@ def measure_busy(runs: int, *, quick: bool) -> list[Figure]:
         Figure("lanebusy", f"{what}, p50", "ms", tuple(p50)),
         Figure("lanebusy", f"{what}, p99", "ms", tuple(p99), must=50, note=f"{posts} posts in all"),
         Figure("lanebusy", "  that import, paced because of the barrier", "s", tuple(import_s)),
+        Figure("lanebusy", "  responses to those pages meanwhile", "/s", tuple(pages_per_s)),
     ]
 
 
@@ -133,22 +138,25 @@ def _post_ms(it: Lane, address: str, rng: Random) -> float:
 
 
 @contextmanager
-def _open_pages(address: str) -> Iterator[None]:
-    """Poll as `PAGES` browsers do, evenly spread over their interval."""
+def _open_pages(address: str) -> Iterator[list[float]]:
+    """Poll as `PAGES` browsers do, evenly spread over their interval. Yields the growing list
+    of the `time.monotonic` of each response."""
+    answered_s: list[float] = []
     closed = Event()
 
     def poll(number: int) -> None:
         wait_s = PAGE_EVERY_S * number / PAGES
-        with Connection(address, timeout_s=ANSWER_S) as connection:
+        with Connection(address, timeout_s=PAGE_ANSWER_S) as connection:
             while not closed.wait(wait_s):
                 wait_s = PAGE_EVERY_S
                 for path in PAGE_PATHS:
                     connection.ask(path).checked()
+                    answered_s.append(time.monotonic())
 
     with ThreadPoolExecutor(PAGES) as threads:
         pages = threads.map(poll, range(PAGES))
         try:
-            yield
+            yield answered_s
         finally:
             closed.set()
         list(pages)
