@@ -17,6 +17,8 @@ from itertools import islice
 from typing import Final
 
 from parkingd.carpark.reconcile.count_horizon import HorizonSteps
+from parkingd.carpark.reconcile.count_migration import migration
+from parkingd.core.count.inherited_rules import needs_migration
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.lot.hand_count import ESTIMATING
 from parkingd.core.lot.metadata import LotMetadata
@@ -84,8 +86,15 @@ class DerivedEvents:
             return []
         changes = self._occupancy_changes(now)
         if metadata.is_likely and self._has_heard_members(now):
-            changes += self._horizon.next_step(now)
+            changes += (
+                self._migration(now) if needs_migration(metadata) else self._horizon.next_step(now)
+            )
         return changes
+
+    def _migration(self, now: Now) -> list[Setting]:
+        shared = self._shared
+        is_cut_off = self._may_lack_events() and not shared.peers_in_lot()
+        return migration(shared.replica.state, shared.event_time_ms(now), is_cut_off=is_cut_off)
 
     def _has_heard_members(self, now: Now) -> bool:
         """Whether this node has the events of all members, or of those that it can reach. A node

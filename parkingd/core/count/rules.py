@@ -4,6 +4,11 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from parkingd.core.count.inherited_rules import (
+    extended_to_hand_count,
+    is_hand_count_unexpired,
+    needs_migration,
+)
 from parkingd.core.count.visits import Reading
 from parkingd.core.lot.devices import Devices
 from parkingd.core.lot.hand_count import HandCount
@@ -46,6 +51,8 @@ def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:
     horizon = horizon_of(metadata)
     if horizon is None or horizon.is_ahead_of(now):
         horizon = Horizon.first(now // DAY * DAY)
+    if needs_migration(metadata):
+        horizon = extended_to_hand_count(horizon, metadata, now)
     stay = int(metadata.rule(STAY_HOURS)) * HOUR
     devices = metadata.devices
     is_fixed = _is_stay_fixed(metadata, devices)
@@ -72,14 +79,17 @@ def loop_errors_add_up(metadata: LotMetadata, devices: Devices) -> bool:
 def _is_stay_fixed(metadata: LotMetadata, devices: Devices) -> bool:
     if int(metadata.rule(STAY_HOURS)) * HOUR < DAY or not devices.sees_exits:
         return True
-    return devices.counts_with_loop and metadata.setting_event(STAY_HOURS) is not None
+    is_set = metadata.setting_event(STAY_HOURS) is not None or needs_migration(metadata)
+    return devices.counts_with_loop and is_set
 
 
 def _hand_count(metadata: LotMetadata, horizon: Horizon, now: HybridTime) -> HandCount:
     """The count by hand that is in effect."""
     count, inherited = metadata.hand_count, metadata.first_estimate
     if inherited.time > max(count.time, now - DAY):
-        count = inherited  # It includes all the errors of version 0.3.0, so it must not last.
+        count = inherited  # It includes all the errors of an old version, so it must not last.
     elif count.cars and count.time < horizon.began - DAY:
         return NO_COUNT  # The record has not kept all the exits of its cars.
+    elif count.cars and needs_migration(metadata) and not is_hand_count_unexpired(metadata, now):
+        return NO_COUNT
     return HandCount(count.cars, count.time) if 0 < count.time < now + AHEAD_MAX else NO_COUNT

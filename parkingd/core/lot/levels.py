@@ -31,6 +31,8 @@ FIRST_LEVEL: Final = 1
 """The level of version 0.1.0, which neither sends nor records one."""
 LEVEL_OF_EXPLICIT_CHECKSUMS: Final = 5
 """The first level whose checksums hash the canonical encoding: see `core.state.checksums`."""
+LEVEL_OF_HORIZON: Final = 5
+"""The first level whose estimate has a horizon: see `core.lot.horizon`."""
 LEVEL_OF_TIMETABLES: Final = 6
 """The first level that knows timetables, modes with an end, and the limits of groups."""
 LEVEL_OF_GROUPS_IN_ENTRIES: Final = 6
