@@ -47,7 +47,9 @@ def _end_all() -> None:
         process.kill()
 
 
-def with_clock_ahead(seconds: int, *, is_rebooted: bool = False) -> tuple[str, ...]:
+def with_clock_ahead(
+    seconds: int, *, is_rebooted: bool = False, python: str = sys.executable
+) -> tuple[str, ...]:
     """The command of a daemon whose wall clock is offset by ``seconds``. ``is_rebooted``: it also
     sees another boot id than the machine has."""
     program = f"""
@@ -57,11 +59,11 @@ time.time = lambda: real() + {seconds}
 time.time_ns = lambda: real_ns() + {seconds} * 10**9
 if {is_rebooted}:
     from parkingd.system import clock
-    clock.boot_id = lambda: "another-boot"
+    clock.boot_id = lambda: "another-boot-{seconds}"
 from parkingd.cli.parkingd import main
 sys.exit(main())
 """
-    return sys.executable, "-c", program
+    return python, "-P", "-c", program
 
 
 class Answer(NamedTuple):
