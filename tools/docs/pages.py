@@ -10,6 +10,7 @@ import contextlib
 import io
 import tempfile
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from parkingd.cli.ctl import main as ctl
@@ -23,6 +24,7 @@ from tools.docs import (
     office_choices,
     reference,
     verbs,
+    version_copies,
     warning_table,
     wire,
 )
@@ -74,5 +76,6 @@ MADE: dict[str, Callable[[], str]] = {
     "docs/internals/wire.md": _inserted("docs/internals/wire.md", wire.tables),
     "docs/reference/warnings.md": _inserted("docs/reference/warnings.md", warning_table.table),
     "docs/images/top.svg": _picture,
+    **{path: partial(version_copies.updated, path) for path in version_copies.LINES},
 }
 """Path from the root -> its current text."""
