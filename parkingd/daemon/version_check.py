@@ -115,5 +115,5 @@ def _refuse_outdated(config: Config, hellos: dict[Address, tuple[str, Hello]]) -
             f"{PREVIOUS_RELEASE} or later; nothing was changed",
             f"upgrade every node to {PREVIOUS_RELEASE} first, one node and one release at a time; "
             "or stop all older nodes, and then start this version on each: see "
-            "docs/internals/versions.md",
+            "docs/operate/upgrading.md",
         )
