@@ -4,8 +4,11 @@ Calls of Python functions and of built-in functions count, in all threads. The c
 memory-mapped file, so reading it does not disturb the process. Any release can run under this
 script, because it imports nothing else of the working tree.
 
-The routine comparison of journals is switched off. It counts the whole current quarter of an hour
-again, so its cost depends on the time of day, and on which car is in flight.
+Two costs would make a count unrepeatable, and are left out:
+
+- The event loop's own calls. The kernel's scheduler decides how many inputs share an iteration.
+- The routine comparison of journals, and the periodic check of the database, which are postponed.
+  Their cost depends on the time of day, and on which car is in flight.
 """
 
 from __future__ import annotations
@@ -13,12 +16,19 @@ from __future__ import annotations
 import mmap
 import os
 import runpy
+import selectors
 import sys
 import threading
+from asyncio import base_events, events, selector_events
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
+from types import FrameType
 from typing import Final
+
+EVENT_LOOP: Final = frozenset(
+    it.__file__ for it in (base_events, events, selector_events, selectors)
+)
 
 JOURNAL_PULL: Final = ("journal_sync.pull", "past_exchange.copying")
 """The module that compares journals, and its name up to version 0.5.0."""
@@ -29,7 +39,8 @@ def calls_of(folder: Path, pid: int) -> int:
     return int.from_bytes((folder / str(pid)).read_bytes(), sys.byteorder)
 
 
-def _stop_routine_rounds() -> None:
+def _postpone_periodic_work() -> None:
+    vars(import_module("parkingd.storage.maintenance"))["CHECK_PAUSE_S_MIN"] *= 1_000
     for name in JOURNAL_PULL:
         with suppress(ModuleNotFoundError):
             vars(import_module(f"parkingd.protocol.history.{name}"))["ROUND_MS"] *= 1_000
@@ -44,11 +55,11 @@ def main() -> None:
         file.truncate(8)
         counter = memoryview(mmap.mmap(file.fileno(), 0)).cast("Q")
 
-    def count(_frame: object, event: str, _argument: object) -> None:
-        if event in {"call", "c_call"}:
+    def count(frame: FrameType, event: str, _argument: object) -> None:
+        if event in {"call", "c_call"} and frame.f_code.co_filename not in EVENT_LOOP:
             counter[0] += 1
 
-    _stop_routine_rounds()
+    _postpone_periodic_work()
     threading.setprofile(count)
     sys.setprofile(count)
     runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)
