@@ -60,6 +60,7 @@ def main() -> None:
             counter[0] += 1
 
     _postpone_periodic_work()
+    import_module("parkingd.daemon.daemon")  # Counting would make this several times slower.
     threading.setprofile(count)
     sys.setprofile(count)
     runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)

@@ -19,15 +19,17 @@ from unittest.mock import patch
 
 from tools.bench import call_counter
 from tools.bench.cars import Row, ask, wait_until_counted
-from tools.bench.figures import Figure
+from tools.bench.figures import Figure, Unavailable
 from tools.bench.lane_site import Lane, ctl, lane
 from tools.bench.processes import Lot
 
 CARS: Final = 100
 CARS_QUICK: Final = 10
-WARM_UP_CARS: Final = 10
+WARM_UP_CARS: Final = 25
 GAP_S: Final = 0.2
 """The time from one car to the next."""
+LATE_S_MAX: Final = 3.0
+"""Nodes that fall further behind repeat messages and skip heartbeats, which changes the counts."""
 
 Case = Callable[[Lane, str], Callable[[], object]]
 """Prepares the node with this name, and returns the function that sends it one car."""
@@ -86,7 +88,10 @@ def _count(case: Case, cars: int) -> tuple[int, float]:
             )
 
         before, begun_s = calls_after(WARM_UP_CARS), time.monotonic()
-        return calls_after(cars) - before, time.monotonic() - begun_s
+        calls, took_s = calls_after(cars) - before, time.monotonic() - begun_s
+    if took_s > cars * GAP_S + LATE_S_MAX:
+        raise Unavailable(f"the machine is too busy for a car every {GAP_S} s")
+    return calls, took_s
 
 
 def _repeat(action: Callable[[], object], times: int) -> None:
