@@ -50,15 +50,16 @@ def predecessor(
     own = known.get(new.text) if new.text else None
     if own is not None and new.seen_ms - own.seen_ms < reread_ms:
         return own
+    is_new_tag, new_folded = is_tag(new.text), folded(new.text)
     for old in islice(reversed(known.values()), NEIGHBOURS):
-        if is_tag(old.key) and is_tag(new.text) and old.key != new.text:
+        if is_new_tag and is_tag(old.key) and old.key != new.text:
             continue  # An unreadable plate between two tags must not join them.
         is_read = bool(old.text and new.text)
         if new.passage is not None and new.passage in (old.passage, old.rear_passage):
             since_ms, within_ms = old.seen_ms, PASSAGE_MS
             if is_gone:
                 return old
-        elif is_read and folded(old.text) == folded(new.text):
+        elif is_read and folded(old.text) == new_folded:
             since_ms, within_ms = old.seen_ms, reread_ms
         else:  # Counted from the first reading: the next car may follow the last one at once.
             is_nameless = not (old.text or new.text) and (not old.key or is_unreadable(old.key))

@@ -43,7 +43,8 @@ class AlarmRegisters:
 
     def get(self, key: str) -> str:
         """The text under this key."""
-        return self._unrecorded.get(NOTIFIED + key, self._recorded.get(NOTIFIED + key, ""))
+        key = NOTIFIED + key
+        return self._unrecorded[key] if key in self._unrecorded else self._recorded.get(key, "")
 
     def under(self, prefix: str) -> dict[str, str]:
         """The entries whose keys have this prefix, by the rest of their keys."""

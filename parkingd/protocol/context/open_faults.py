@@ -51,7 +51,9 @@ class OpenFaults:
                 self.close(subject)
 
     def _read(self, subject: str) -> tuple[str, int]:
-        time, _, fault = self.registers.get(_key(subject)).partition(" ")
+        if not (text := self.registers.get(_key(subject))):
+            return "", 0
+        time, _, fault = text.partition(" ")
         return (fault, int(time)) if time.isdecimal() else ("", 0)
 
 

@@ -61,12 +61,14 @@ def layout(cls: type[T], required: int, /, **types: FieldType) -> Layout[T]:
 
     def pack(value: T, origin: ReplicaId) -> Fields:
         items = list(value) if isinstance(value, tuple) else [getattr(value, it) for it in names]
-        while len(items) > required and items[-1] == defaults[len(items) - 1]:
-            items.pop()
+        count = len(items)
+        while count > required and items[count - 1] == defaults[count - 1]:
+            count -= 1
+        del items[count:]
         for index, write in writers:
-            if index < len(items):
+            if index < count:
                 items[index] = write(items[index], origin)
-        if keeps_later and len(items) > last:
+        if keeps_later and count > last:
             items.extend(items.pop())
         return tuple(items)
 

@@ -13,6 +13,7 @@ import ipaddress
 import socket
 import ssl
 from collections.abc import Callable
+from functools import lru_cache
 from typing import Final, TypeVar
 
 from parkingd.web.http.arrival import TimedSocket
@@ -60,7 +61,7 @@ class Channel:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         with contextlib.suppress(AttributeError, OSError):  # Not every system has this option.
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, UNSENT_BYTES_MAX)
-        local, context = _local_address(self.socket), self._offered
+        local, context = _local_address(self.socket.getsockname()[0]), self._offered
         self.local_host = str(local)
         if callable(context):
             first = await self._receive(OPENING_BYTES, socket.MSG_PEEK)
@@ -157,10 +158,11 @@ class Channel:
             remove(descriptor)
 
 
-def _local_address(connection: socket.socket) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
+@lru_cache(maxsize=16)
+def _local_address(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
     """The address to which the client has connected, without a zone. A dual-stack socket reports
     an IPv4 address in the form of IPv6."""
-    address = ipaddress.ip_address(connection.getsockname()[0].partition("%")[0])
+    address = ipaddress.ip_address(host.partition("%")[0])
     return getattr(address, "ipv4_mapped", None) or address
 
 

@@ -106,10 +106,11 @@ class Tally:
         for outgoing in effects.outgoing:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
-        self._count_replies(it for it in effects.replies if not is_own(it.handle))
-        self.storage_failures += sum(
-            1 for each in effects.notices if each.event == "storage_failed"
-        )
+        if effects.replies:
+            self._count_replies(it for it in effects.replies if not is_own(it.handle))
+        for notice in effects.notices:
+            if notice.event == "storage_failed":
+                self.storage_failures += 1
 
     def _count_replies(self, replies: Iterable[Reply]) -> None:
         for reply in replies:
