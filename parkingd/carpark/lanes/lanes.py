@@ -88,6 +88,8 @@ class Lanes:
 
     def next_deadline(self, now_ms: int) -> int | None:
         """The time of the next tick, in monotonic milliseconds."""
+        if not (self.requests.held or self.checks.waiting or self.turns.waiting):
+            return self.pulses.due_ms
         due_ms = [deadline_ms for _, _, deadline_ms in self.requests.held]
         due_ms += [each.until_ms for each in self.checks.waiting]
         if self.pulses.due_ms is not None:

@@ -34,10 +34,10 @@ def insert_rows(
     upsert: str = "",
 ) -> None:
     """Insert rows, all of the width of the table. Raises sqlite3.Error."""
-    width = len(rows[0])
-    room = row_capacity(len(rows))
-    padding = [0] * (width * (room - len(rows)))
-    values = [*chain.from_iterable(rows), *padding, len(rows)]
+    count, width = len(rows), len(rows[0])
+    room = row_capacity(count)
+    padding = [0] * (width * (room - count))
+    values = [*chain.from_iterable(rows), *padding, count]
     connection.execute(_insert_sql(table, width, room, on_conflict, upsert), values)
 
 
