@@ -144,6 +144,7 @@ def _wants_json(argv: Sequence[str]) -> bool:
 def _prepare_process() -> None:
     sys.excepthook = _report_bug
     gc.set_threshold(COLLECTOR_THRESHOLD)
+    gc.freeze()  # Otherwise the collections at exit traverse every loaded module.
     replace_closed_streams()
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, TextIOWrapper):

@@ -6,7 +6,7 @@ together with the file and the environment. An error that the operator can fix e
 status 70, one line, and the traceback in a file to attach to the bug report.
 """
 
-# ruff: noqa: PLC0415 - either the installer or the daemon is loaded
+# ruff: noqa: PLC0415 - each action loads only what it needs
 
 from __future__ import annotations
 
@@ -19,7 +19,6 @@ import platform
 import sys
 import traceback
 from collections.abc import Sequence
-from importlib import metadata
 from pathlib import Path
 from typing import Final
 
@@ -164,6 +163,8 @@ def help_page() -> HelpPage:
 
 def _version_text() -> str:
     """One ``name version`` line per component, so that scripts can parse it."""
+    from importlib import metadata
+
     rows = [
         ("parkingd", __version__),
         ("wire", str(WIRE_VERSION)),

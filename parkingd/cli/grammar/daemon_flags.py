@@ -7,7 +7,6 @@ import os
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Final, NoReturn
 
-from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import command_hint, flag_hint
 from parkingd.cli.text.flag_parser import Example, FlagParser
@@ -110,6 +109,8 @@ def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
+    from parkingd.cli.grammar.commands import COMMANDS  # noqa: PLC0415 - slow to load
+
     flags = (FILE_FLAG, *(option.flag for option in OPTIONS), *dict(_ACTION_FLAGS))
     if error := _stray_word_error(arguments, word, flags, COMMANDS):
         raise error

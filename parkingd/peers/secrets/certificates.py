@@ -9,8 +9,6 @@ from base64 import b64decode
 from pathlib import Path
 from typing import Final
 
-from cryptography import x509
-
 from parkingd.errors import ConfigError
 
 _PEM: Final = re.compile(rb"-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([^-]+)-----END ")
@@ -54,15 +52,18 @@ def expiry_s(path: Path, *, is_bundle: bool = False) -> int | None:
     """The Unix time at which the certificates of this file stop working; None if it has none that
     can be read. A chain expires with its first certificate to expire. A bundle of authorities
     expires with its last one, because it may keep an old authority beside its successor."""
+    # It is slow to load. A node that has a certificate makes its first call during the start.
+    from cryptography import x509  # noqa: PLC0415
+
     try:
-        times_s = [_not_after_s(b64decode(text)) for text in _PEM.findall(path.read_bytes())]
-        return max(times_s) if is_bundle else min(times_s)
+        encoded = [_without_trust(b64decode(text)) for text in _PEM.findall(path.read_bytes())]
+        with warnings.catch_warnings(action="ignore"):  # Some public authorities have the serial 0.
+            ends = [x509.load_der_x509_certificate(der).not_valid_after_utc for der in encoded]
+        return int((max(ends) if is_bundle else min(ends)).timestamp())
     except (OSError, ValueError, x509.InvalidVersion):
         return None
 
 
-def _not_after_s(der: bytes) -> int:
+def _without_trust(der: bytes) -> bytes:
     # OpenSSL appends its trust settings to a TRUSTED CERTIFICATE. Bytes 2 and 3 hold the length.
-    der = der[: 4 + int.from_bytes(der[2:4])]
-    with warnings.catch_warnings(action="ignore"):  # Some public authorities have the serial 0.
-        return int(x509.load_der_x509_certificate(der).not_valid_after_utc.timestamp())
+    return der[: 4 + int.from_bytes(der[2:4])]
