@@ -6,13 +6,14 @@ tokens of its file.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import TypeAlias
 
 from parkingd.core.lot.access import Grant
+from parkingd.protocol.values.frozen import frozen
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Attributed:
     """A change whose author the journal shows."""
 
@@ -20,14 +21,14 @@ class Attributed:
     """The name of the token or account, or `access.TERMINAL`; empty if a node asks."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadTokens:
     """Read the replicated tokens, and those of this node's file."""
 
     in_file: tuple[Grant, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AddToken(Attributed):
     """Create a token."""
 
@@ -37,7 +38,7 @@ class AddToken(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AdoptTokens(Attributed):
     """Replicate the tokens of a token file. The daemon turns ``file`` into ``tokens``."""
 
@@ -45,7 +46,7 @@ class AdoptTokens(Attributed):
     tokens: tuple[Grant, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RemoveToken(Attributed):
     """Remove every token of this name."""
 
@@ -53,12 +54,12 @@ class RemoveToken(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadUsers:
     """Read the accounts."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AddUser(Attributed):
     """Create an account without a password."""
 
@@ -70,20 +71,20 @@ class AddUser(Attributed):
     in_file: tuple[Grant, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LinkUser(AddUser):
     """Create an account that replaces every account of this name. If no role is given, the old role
     stays."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RemoveUser(Attributed):
     """Remove every account of this name."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetPassword(Attributed):
     """Store the hash of an account's password."""
 
@@ -93,14 +94,14 @@ class SetPassword(Attributed):
     """The hash that the account must have now; empty: it must have no password."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SignOut(Attributed):
     """End all sessions of an account."""
 
     id: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConfirmAccess(Attributed):
     """Accept the tokens and accounts of a restored backup."""
 

@@ -44,6 +44,7 @@ from parkingd.protocol.api.list_arguments import (
     ListRow,
     entry_row,
 )
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import (
     GATES_MAX,
     NAME_LENGTH_MAX,
@@ -93,7 +94,7 @@ class Track:
     """What earlier readings of this car have led to. `CameraLanes.screen` sets it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RecordExit:
     """Record that a car left."""
 
@@ -111,7 +112,7 @@ class RecordExit:
     earlier: Earlier = NEW_CAR
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AskToEnter:
     """Ask the owner of the gate to admit a car."""
 
@@ -136,7 +137,7 @@ class AskToEnter:
     `Node.submit` sets both."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class BackOut:
     """Record that a car turned back at a gate, so that it has not entered, or has not left."""
 
@@ -153,17 +154,17 @@ class BackOut:
     """The direction of the camera, whose records alone are withdrawn; None: either."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadGates:
     """Read every gate and its owner."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadLot:
     """Read the spaces, the number of cars and the state of the lot."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadVehicles:
     """Read every stay."""
 
@@ -171,19 +172,19 @@ class ReadVehicles:
     """Return only the plates of this many stays, longest first; None: all."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Where:
     """Read the stays of one plate."""
 
     plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadConflicts:
     """Read the plates that are inside more than once."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadUnmatched:
     """Read the exits that matched no car: all that are still unresolved, or the one with this dot
     (event id)."""
@@ -191,39 +192,39 @@ class ReadUnmatched:
     dot: tuple[int, int] | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadMembers:
     """Read the members that this node knows."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadStatus:
     """Read the status of this node and its cluster."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadDigest:
     """Ask every member for its state checksum."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadReplicas:
     """Ask every member for its version vector, and read how replication works on this node."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadCameras:
     """Read what all nodes have heard from their cameras."""
 
     name: str | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadCandidates:
     """Read the addresses that discovery found, and the state of each."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetSpaces(Attributed):
     """Change the number of spaces."""
 
@@ -234,7 +235,7 @@ class SetSpaces(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetGroupSpaces(Attributed):
     """Change the number of spaces that are reserved for a group of known plates."""
 
@@ -247,7 +248,7 @@ class SetGroupSpaces(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetLimit(Attributed):
     """Change how many cars of a group may use their tickets at once."""
 
@@ -260,7 +261,7 @@ class SetLimit(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetInside(Attributed):
     """Correct the number of cars inside by a count that names no plates."""
 
@@ -271,7 +272,7 @@ class SetInside(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetGates(Attributed):
     """Change the number of gates."""
 
@@ -282,7 +283,7 @@ class SetGates(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetThreshold(Attributed):
     """Change the percentages at which the state *almost full* or *full* starts and ends."""
 
@@ -297,7 +298,7 @@ class SetThreshold(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetRule(Attributed):
     """Change a setting that is a row of `registers.RULES`."""
 
@@ -311,7 +312,7 @@ class SetRule(Attributed):
     """For ``admit``: the days and hours at which the value applies."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetMode(Attributed):
     """Hold a gate open or closed, or return it to the normal rules."""
 
@@ -327,7 +328,7 @@ class SetMode(Attributed):
     """The end of the mode, as a length or as a wall time. At most one of the two is given."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SetTimetable(Attributed):
     """Set the weekly hours in which a gate is open, or those in which it is closed."""
 
@@ -339,7 +340,7 @@ class SetTimetable(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class NameGate(Attributed):
     """Set the display name of a gate."""
 
@@ -350,7 +351,7 @@ class NameGate(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PulseGate(Attributed):
     """Open the barrier of a gate once."""
 
@@ -363,7 +364,7 @@ class PulseGate(Attributed):
     `DismissDriver`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DismissDriver(Attributed):
     """Record that the denied driver has left the gate."""
 
@@ -376,14 +377,14 @@ class DismissDriver(Attributed):
     """The time of that denial, as the journal shows it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CheckDevice:
     """Let every node query the relay of this gate's barrier, without switching it."""
 
     gate: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadSettings:
     """Read every setting of the lot, with its last change."""
 
@@ -398,7 +399,7 @@ class DeviceTables(NamedTuple):
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ApplyDevices(Attributed):
     """Replace the devices of the lot. The daemon turns ``file`` into ``content``, so the node never
     sees a password."""
@@ -409,17 +410,17 @@ class ApplyDevices(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadDevices:
     """Read each device, with its state at every node."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ExportDevices:
     """Read the devices as a file, without passwords."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Correct(Attributed):
     """Repair a misread plate."""
 
@@ -428,7 +429,7 @@ class Correct(Attributed):
     request: bytes | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LetIn(Attributed):
     """Record that a car enters whatever the rules say, and open the barrier if there is one."""
 
@@ -442,7 +443,7 @@ class LetIn(Attributed):
     `DismissDriver`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CorrectToExit(Attributed):
     """Turn a car's last entry into an exit at the same gate and time."""
 
@@ -450,7 +451,7 @@ class CorrectToExit(Attributed):
     request: bytes | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Remove(Attributed):
     """Remove a car that is recorded as inside but is not.
 
@@ -467,7 +468,7 @@ class Remove(Attributed):
     reason: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPlate(Attributed):
     """Add a plate to the list of known plates, or update its entry. Idempotent."""
 
@@ -480,7 +481,7 @@ class ListPlate(Attributed):
     """Whether the other periods still apply before and after this one: see `tickets.inserted`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MoveTicket(Attributed):
     """Give all periods of a listed plate to another plate."""
 
@@ -488,14 +489,14 @@ class MoveTicket(Attributed):
     new_plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPlates(Attributed):
     """Add or update the entries of up to `limits.IMPORT_ROWS_MAX` known plates. Idempotent."""
 
     rows: tuple[ListRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnlistPlate(Attributed):
     """Take a plate off the list of known plates."""
 
@@ -504,7 +505,7 @@ class UnlistPlate(Attributed):
     """Remove only the period with this start; any past time means the present period."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnlistExpired(Attributed):
     """Remove up to `limits.IMPORT_ROWS_MAX` known plates whose last period has ended."""
 
@@ -513,7 +514,7 @@ class UnlistExpired(Attributed):
     """Remove only the plates that had expired by this time."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadList:
     """Read the list of known plates."""
 
@@ -521,7 +522,7 @@ class ReadList:
     """Only plates of this group; empty: all."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ForgetPlate(Attributed):
     """Erase a plate from the history. Idempotent."""
 
@@ -531,33 +532,33 @@ class ForgetPlate(Attributed):
     because the node reads no disk. None: the number is not known."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ForgetMember(Attributed):
     """Decommission a dead member."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class WaitFor:
     """Answer when all conditions hold, or at the deadline."""
 
     conditions: tuple[Condition, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ImportRows(Attributed):
     """Import up to `limits.IMPORT_ROWS_MAX` past entries and exits."""
 
     rows: tuple[ImportRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadLog:
     """The events still in the log, oldest first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Leave(Attributed):
     """Hand over the gates and stop the daemon."""
 
@@ -571,7 +572,7 @@ class Backup(NamedTuple):
     offset: int = 0
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Invite(Attributed):
     """Create an invitation: the settings that a new machine needs, including the cookie."""
 
@@ -579,7 +580,7 @@ class Invite(Attributed):
     """The lifetime of the invitation, in seconds."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Join(Attributed):
     """Add this address to the candidates of discovery."""
 

@@ -7,14 +7,14 @@ itself; and the results of procedures. No code creates instances of these classe
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
+from parkingd.protocol.values.frozen import frozen
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Stay:
     """A car that is inside."""
 
@@ -33,7 +33,7 @@ class Stay:
     """True if the stay no longer counts under ``count likely``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConflictStay:
     """One of the stays of a plate that is inside more than once."""
 
@@ -45,7 +45,7 @@ class ConflictStay:
     """The command that removes this stay."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Conflict:
     """A plate that is inside more than once."""
 
@@ -53,7 +53,7 @@ class Conflict:
     stays: tuple[ConflictStay, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnmatchedExit:
     """An exit that matched no car, and the cars inside with similar plates."""
 
@@ -65,7 +65,7 @@ class UnmatchedExit:
     alike: tuple[Stay, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LaterPeriod:
     """A future period of a known plate. At its start it takes the place of the one before."""
 
@@ -81,7 +81,7 @@ class LaterPeriod:
     holder: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListedPlate:
     """An entry of the list of known plates: its present period, or else the next or the last."""
 
@@ -125,14 +125,14 @@ ITEMS: Final[dict[type, type]] = {
 """The ``items`` that the rows of an outcome become."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Join:
     """The answer of `join`."""
 
     address: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Version:
     """The answer of `version`."""
 
@@ -141,7 +141,7 @@ class Version:
     """The version of the protocol between nodes."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Machine:
     """What `doctor` reads about the machine of a node."""
 
@@ -159,7 +159,7 @@ class Machine:
     """When a device or a recipient was last added or changed. An earlier backup lacks that."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Finding:
     """One result of a check."""
 
@@ -175,7 +175,7 @@ class Finding:
     """What to do. Empty if the state is ``ok``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Checkup:
     """The answer of `doctor`."""
 
@@ -184,7 +184,7 @@ class Checkup:
     items: tuple[Finding, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Invitation:
     """The answer of `invite`. It contains the cluster's secret cookie."""
 
@@ -195,7 +195,7 @@ class Invitation:
     until: WallMs
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Period:
     """The traffic of one hour, day or month."""
 
@@ -212,7 +212,7 @@ class Period:
     """Only in a report for each gate."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReportTotal:
     """The traffic of all periods of a report."""
 
@@ -224,7 +224,7 @@ class ReportTotal:
     """The highest occupancy; None in a report for each gate."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Report:
     """The traffic of each hour, day or month."""
 
@@ -236,7 +236,7 @@ class Report:
     total: ReportTotal
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GroupTraffic:
     """How the cars of one group have used the car park in a period."""
 
@@ -255,7 +255,7 @@ class GroupTraffic:
     """The entries whose exit was missed. They add no hours."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GroupReport:
     """The entries, hours parked and peak of each group."""
 
@@ -270,7 +270,7 @@ class GroupReport:
     items: tuple[GroupTraffic, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class TrialReading:
     """What a camera's message says of one car, or that it reports none."""
 
@@ -286,7 +286,7 @@ class TrialReading:
     hint: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraTrial:
     """What a camera's message would record."""
 
@@ -294,7 +294,7 @@ class CameraTrial:
     items: tuple[TrialReading, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Note:
     """No action was needed, and there was no error."""
 
@@ -303,7 +303,7 @@ class Note:
     hint: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastEvent:
     """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
     journal."""
@@ -376,7 +376,7 @@ class PastEvent:
     count: Omitted[int]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Event(PastEvent):
     """An event of the journal. Its ``type`` determines the fields: see docs/reference/events.md."""
 
@@ -384,14 +384,14 @@ class Event(PastEvent):
     """The position in the journal of the responding node."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PreviewedPlate(LaterPeriod):
     """A row for `list_rows`: one period as it will be. Send those of a plate in one request."""
 
     plate: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PreviewedRemoval:
     """The arguments of a `list_remove`, to be sent before the rows."""
 
@@ -399,7 +399,7 @@ class PreviewedRemoval:
     period: WallMs | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PreviewedChange:
     """The periods of a plate before and after an import."""
 
@@ -411,7 +411,7 @@ class PreviewedChange:
     after: tuple[LaterPeriod, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListAnswer:
     """A possible answer: a line for the argument `columns` or `words`."""
 
@@ -423,7 +423,7 @@ class ListAnswer:
     """A cell of a column that may have the cars."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListQuestion:
     """A question about a file whose meaning parkingd does not guess."""
 
@@ -433,7 +433,7 @@ class ListQuestion:
     """The column of the unclear word, if the question is about one."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListColumn:
     """A column of a file."""
 
@@ -448,7 +448,7 @@ class ListColumn:
     """Whether its cells are about access, and not free text."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ListPreview:
     """What a file of known plates holds."""
 
@@ -478,7 +478,7 @@ class ListPreview:
     """How many lines of ``left_out`` are skipped because they have no car."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastList:
     """One page of the combined journal of all nodes."""
 
@@ -491,7 +491,7 @@ class PastList:
     """True while the node copies the journal of another node, so that events may be missing."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GateEvent(PastEvent):
     """A car at a gate: it was admitted, tracked or denied, or it left."""
 
@@ -513,7 +513,7 @@ class GateEvent(PastEvent):
     """The office's port of this node serves the camera's picture at ``/pictures/`` and this id."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeGate:
     """One gate: its fields in `gates`, its devices and its latest cars."""
 
@@ -542,7 +542,7 @@ class OfficeGate:
     timetable: tuple[outcomes.WeeklyHours, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeWarning:
     """One warning of `status`."""
 
@@ -557,7 +557,7 @@ class OfficeWarning:
     """The device that has the fault, by its name in `devices`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OfficeMember:
     """One node."""
 
@@ -567,7 +567,7 @@ class OfficeMember:
     """The URL of its office; None: it has none, or this node has not heard it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Office:
     """Everything that the first view of the office shows."""
 
@@ -593,7 +593,7 @@ class Office:
     """Whether this node keeps the pictures of cameras."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class FoundPlate:
     """One plate that a search has found."""
 
@@ -609,7 +609,7 @@ class FoundPlate:
     """True if the stay no longer counts under ``count likely``."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SearchResult:
     """The plates that were found: the best match first, then the most recently seen."""
 
@@ -620,7 +620,7 @@ class SearchResult:
     """False: the node has no working disk, so cars that have left were not searched."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EventList:
     """One page of the journal."""
 

@@ -9,7 +9,7 @@ violating a guarantee. The orders for barriers depend on no other effect, and ma
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum
 from typing import NamedTuple, TypeAlias
 
@@ -17,6 +17,7 @@ from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.facts import LogRun
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.api.outcomes import Outcome
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.lines import (
     ErasedLines,
     MovedLines,
@@ -85,7 +86,7 @@ class Persist(NamedTuple):
     """Echoed in `facts.Persisted`: counts the batches of this node from 1."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StoredState:
     """The state that a node starts from: the result of all committed `Persist` batches."""
 
@@ -129,7 +130,7 @@ class Send(NamedTuple):
     message: Message
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Subscribe:
     """Subscribe to the PUB socket of the node at this host. This effect is idempotent."""
 
@@ -137,7 +138,7 @@ class Subscribe:
     pub_port: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Disconnect:
     """Close the DEALER to ``address`` and the subscription, if they exist."""
 
@@ -145,7 +146,7 @@ class Disconnect:
     pub_port: int | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Probe:
     """Try one TCP connection to ``address``: a refusal comes back as `facts.ConnectionFailed`."""
 
@@ -173,7 +174,7 @@ class Level(Enum):
     ERROR = 40
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Notice:
     """A structured log entry: an event name and its values. The logger masks plates."""
 
@@ -184,7 +185,7 @@ class Notice:
     """The logger limits the rate of the entries that have the same event and key."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Stop:
     """The daemon must exit: it has left, or it may not run (``error``, exit status 2)."""
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from enum import Enum, auto
 from typing import NamedTuple, TypeAlias
 
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.protocol.api.device_refusals import BarrierFault, Cause
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.past import PastAnswer
 from parkingd.protocol.wire.messages import Address
 
@@ -21,26 +22,26 @@ class Persisted(NamedTuple):
     own_seq: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StorageFailed:
     """A commit failed. The store keeps the batch and retries it every second."""
 
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StorageRecovered:
     """The commit that failed has succeeded; `Persisted` follows."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StorageDamaged:
     """The database is damaged. Nothing commits until a batch holds the whole state."""
 
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StorageRebuilt:
     """A new database has replaced the damaged one, which is now at ``file``."""
 
@@ -48,7 +49,7 @@ class StorageRebuilt:
     file: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class StorageSlow:
     """Commits have become slow, or have become fast again."""
 
@@ -75,7 +76,7 @@ class LinkFailure(Enum):
     OTHER_ADMISSION = "other_admission"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConnectionFailed:
     """A connection to this address failed. `discover` shows it, and the failure detector uses
     it."""
@@ -84,7 +85,7 @@ class ConnectionFailed:
     failure: LinkFailure
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Candidate:
     """A discovery source reports that a node may listen at this address. Untrusted."""
 
@@ -100,7 +101,7 @@ class Candidate:
     """The source's query and its response, for `discover`. Untrusted."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LookUp:
     """A lookup by a discovery source returned no addresses. `discover` shows it."""
 
@@ -119,7 +120,7 @@ Finding: TypeAlias = Candidate | LookUp
 """What a discovery source reports."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DiscoveryReady:
     """Sockets are bound and every source has finished its first round: the founding timer
     starts."""
@@ -128,7 +129,7 @@ class DiscoveryReady:
     """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MachineWarnings:
     """The current warnings of these kinds, about faults that the daemon sees and the node
     cannot."""
@@ -148,7 +149,7 @@ class MachineNotice(NamedTuple):
     notice: NodeWarning
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class OwnAddressChanged:
     """The advertised address of this node has changed."""
 
@@ -156,7 +157,7 @@ class OwnAddressChanged:
     """``host:port``, for display."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DevicesConfigured:
     """This node serves the devices of this kind and these names."""
 
@@ -248,7 +249,7 @@ class MachineChecked(NamedTuple):
     """The API has no token with which a camera could post."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LocalBarriers:
     """The gates whose relay is attached to this machine. It replaces a replicated barrier here."""
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
@@ -31,6 +30,7 @@ from parkingd.protocol.api.arguments import (
     check_text,
 )
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX, TEXT_LENGTH_MAX
 
 CONDITIONS_MAX: Final = 16
@@ -114,7 +114,7 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
     )
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Condition:
     """One condition of `wait`. ``key`` is one of `CONDITION_KEYS`. ``at_least`` is true for KEY>=N,
     and false for KEY=N."""

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.protocol.api.access_commands import Attributed
+from parkingd.protocol.values.frozen import frozen
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class AddRecipient(Attributed):
     """Add or replace a recipient. The daemon checks its URL, and turns it into ``sealed``."""
 
@@ -19,21 +20,21 @@ class AddRecipient(Attributed):
     sealed: str = field(default="", repr=False)
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RemoveRecipient(Attributed):
     """Remove a recipient."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CheckRecipient:
     """Send a test message from this node."""
 
     name: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReadRecipients:
     """Read the recipients, with the result of the last delivery."""
 

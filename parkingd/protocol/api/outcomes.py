@@ -28,6 +28,7 @@ from parkingd.protocol.api.json_forms import (
     Warnings,
 )
 from parkingd.protocol.api.replica_outcomes import ReplicaList
+from parkingd.protocol.values.frozen import frozen
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
@@ -41,7 +42,7 @@ class Entry:
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Decision:
     """The decision of a gate's owner about a car, or the reason why no owner decided."""
 
@@ -120,14 +121,14 @@ class GateRow(NamedTuple):
     timetable: tuple[WeeklyHours, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class GateList:
     """All gates, by number."""
 
     items: tuple[GateRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Exit:
     """A car was recorded as gone."""
 
@@ -221,7 +222,7 @@ GoneRows: TypeAlias = Annotated[tuple[tuple[int], ...], Form.ROWS, Key("gone", o
 """The index of each row whose stay no longer counts."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class VehicleList:
     """All cars that are inside, one item per stay."""
 
@@ -231,7 +232,7 @@ class VehicleList:
     gone: GoneRows = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Vehicle:
     """The stays of one plate."""
 
@@ -243,7 +244,7 @@ class Vehicle:
     gone: GoneRows = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConflictList:
     """The plates that are inside more than once, each with its stays."""
 
@@ -254,7 +255,7 @@ UnmatchedRow: TypeAlias = tuple[str, int, int, str, ReplicaId, int, tuple[Vehicl
 """plate, time (wall ms), gate, node, replica, seq, and the most similar stays, best first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UnmatchedList:
     """Exits that matched no car and are not settled."""
 
@@ -269,7 +270,7 @@ TermsRow: TypeAlias = tuple[int, int | None, str, str, str, str]
 """The index of a row, and the fields of its `Terms` that a client of 0.3.0 knows."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PlateList:
     """The list of known plates."""
 
@@ -281,7 +282,7 @@ class PlateList:
     """The index of a row, and the fields of each `Ticket` that follows it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MemberRow:
     """One member as this node sees it."""
 
@@ -306,14 +307,14 @@ class MemberRow:
     is the node itself."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class MemberList:
     """The node itself first, then the other members by name."""
 
     items: tuple[MemberRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Majority:
     """The quorum of the admission mode `strong`, as this node sees it."""
 
@@ -334,7 +335,7 @@ class VersionNodes(NamedTuple):
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class PastState:
     """Whether this node has the journal lines and the counts of the other nodes."""
 
@@ -344,7 +345,7 @@ class PastState:
     """One line for people; it says what is awaited."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Verdict:
     """Whether an operator has to act."""
 
@@ -355,7 +356,7 @@ class Verdict:
     """One line for people."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Status:
     """The state of this node and its cluster."""
 
@@ -401,7 +402,7 @@ class Status:
     because the node does not know."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Isolation:
     """Whether `isolate` cuts this node off from its peers."""
 
@@ -409,7 +410,7 @@ class Isolation:
     """The seconds until the isolation ends; None: the node is not isolated."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DigestGroup:
     """Nodes whose states are equal."""
 
@@ -417,7 +418,7 @@ class DigestGroup:
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Digest:
     """The state checksums of all members, and the members that did not answer."""
 
@@ -425,7 +426,7 @@ class Digest:
     unreachable: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CandidateRow:
     """One address that discovery proposed."""
 
@@ -436,14 +437,14 @@ class CandidateRow:
     detail: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CandidateList:
     """The addresses that discovery found, with the state of each."""
 
     items: tuple[CandidateRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RefusalRow:
     """The last message of a device that a node has refused."""
 
@@ -458,7 +459,7 @@ class RefusalRow:
     """False: the fault is over."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class IgnoredRow:
     """The readings of a camera that were ignored for one cause."""
 
@@ -471,7 +472,7 @@ class IgnoredRow:
     """The time of the last of these readings."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraRow:
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
@@ -506,14 +507,14 @@ class CameraRow:
     """The readings that were ignored, by cause, the latest first."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class CameraList:
     """The cameras of all nodes."""
 
     items: tuple[CameraRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceRow:
     """One device, as one node sees it."""
 
@@ -532,7 +533,7 @@ class DeviceRow:
     """When the node last heard or checked it."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceList:
     """All devices, with one row for each node."""
 
@@ -550,7 +551,7 @@ class DeviceChange(NamedTuple):
     """The keys that differ, in words."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceChangeList:
     """The tables that differ from those of the car park."""
 
@@ -572,7 +573,7 @@ class DeviceTable(NamedTuple):
     has_password: bool
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class DeviceFile:
     """The devices as `devices apply` reads them."""
 
@@ -582,7 +583,7 @@ class DeviceFile:
     """The same content, for a client without a TOML parser."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EndpointRow:
     """The last contact of one node with a barrier, a sign or the MQTT broker."""
 
@@ -595,14 +596,14 @@ class EndpointRow:
     checked: WallMs | None
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EndpointList:
     """The state of a device at every node."""
 
     items: tuple[EndpointRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RecipientRow:
     """A recipient of notifications, and the last attempt to reach it. Its URL is never shown."""
 
@@ -619,14 +620,14 @@ class RecipientRow:
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RecipientList:
     """The recipients of notifications."""
 
     items: tuple[RecipientRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingChange:
     """One setting: its old and its new value."""
 
@@ -636,7 +637,7 @@ class SettingChange:
     new: int | str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingRow:
     """One setting of the lot, and its last change."""
 
@@ -657,14 +658,14 @@ class SettingRow:
     """When that value ends."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SettingList:
     """All settings in a fixed order, the modes and names of gates at the end."""
 
     items: tuple[SettingRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Change:
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
@@ -677,7 +678,7 @@ class Change:
     """The settings that were changed."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Token:
     """A new token. No node can show it again."""
 
@@ -698,14 +699,14 @@ class TokenRow(NamedTuple):
     """The name of its author."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class TokenList:
     """The tokens that have not been removed, by name."""
 
     items: tuple[TokenRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UserLink:
     """An account that has no password yet."""
 
@@ -728,14 +729,14 @@ class UserRow(NamedTuple):
     """The name of its author."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class UserList:
     """The accounts that have not been removed, by name."""
 
     items: tuple[UserRow, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Revocation:
     """The removal of the tokens or the accounts of one name."""
 
@@ -747,7 +748,7 @@ class Revocation:
     warnings: Warnings = ()
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RowFailure:
     """A row that was not imported, and why."""
 
@@ -755,7 +756,7 @@ class RowFailure:
     reason: Reason
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SkippedRows:
     """Valid rows that changed nothing, and why."""
 
@@ -763,7 +764,7 @@ class SkippedRows:
     lines: tuple[int, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ImportResult:
     """Counts of one import request."""
 
@@ -776,7 +777,7 @@ class ImportResult:
     """The cars that were inside, and whose later entry began a new stay."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ConditionState:
     """One condition of a wait, and its value at the end."""
 
@@ -785,7 +786,7 @@ class ConditionState:
     value: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Wait:
     """Whether all conditions were met before the deadline."""
 
@@ -797,14 +798,14 @@ LogRow: TypeAlias = tuple[ReplicaId, int, int, str, str | None, int | None, str 
 """replica, seq, time (wall ms), type, plate, gate, detail."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class LogPage:
     """One page of the event log."""
 
     rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Left:
     """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
     no other node."""
@@ -847,7 +848,7 @@ class ErrorCode:
     INTERNAL_ERROR = "internal_error"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Failure:
     """The command failed. After ``storage_failed`` or ``no_majority`` it may still have taken
     effect."""

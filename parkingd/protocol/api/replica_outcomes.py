@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from enum import StrEnum
 from typing import Annotated, Final, TypeAlias
 
 from parkingd.protocol.api.json_forms import Form, HexReplica
+from parkingd.protocol.values.frozen import frozen
 
 OLD_IDS: Final = "(old)"
 """The origin that stands for all replica ids that no listed node uses. It is not a valid name."""
@@ -26,7 +26,7 @@ class ReplicaState(StrEnum):
     UNKNOWN = "unknown"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReplicaRow:
     """The replica of one node, as that node has last reported it."""
 
@@ -49,7 +49,7 @@ class ReplicaRow:
     """By origin, the number of events that another node has and this one lacks."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Delivery:
     """Consecutive events of one origin that reached the answering node by the same path."""
 
@@ -63,7 +63,7 @@ class Delivery:
     """The time since the last of them arrived."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Retained:
     """Data that is kept until the disk of every member has it."""
 
@@ -72,7 +72,7 @@ class Retained:
     """By member, how many its disk is not known to have. Tombstones are counted up to 1,000."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class ReplicaList:
     """The version vectors of all nodes by name, how events arrive here, and what is kept."""
 

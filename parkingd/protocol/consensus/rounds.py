@@ -30,7 +30,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
@@ -50,6 +49,7 @@ from parkingd.protocol.replica.log_replay import LogReplay
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.replication.replication import Replication
 from parkingd.protocol.values import removals
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 
@@ -85,7 +85,7 @@ _FAILURE_WARNINGS: Final[dict[str, WarningKind]] = {
 _LOT: Final = re.compile("[0-9a-f]{32}")
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Round:
     """One etcd transaction in flight."""
 

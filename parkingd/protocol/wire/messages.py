@@ -7,7 +7,6 @@ forwards their bytes unchanged.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.core.lot.devices import CameraPlace
@@ -16,6 +15,7 @@ from parkingd.core.lot.levels import FIRST_LEVEL
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import Dot, HybridTime, ReplicaId
 from parkingd.protocol.values import past as past
+from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.lines import Occurrence
 
 WIRE_VERSION: Final = 1
@@ -26,7 +26,7 @@ REFUSED_NAME_TAKEN: Final = "name_taken"
 REFUSED_FENCED: Final = "fenced"
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Address:
     """The address of a ROUTER socket. An IPv6 host has no brackets."""
 
@@ -147,7 +147,7 @@ class Hello(NamedTuple):
     """The lot of which the sender has only a backup: see `access.confirmation`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Refused:
     """The answer to a hello that cannot be accepted."""
 
@@ -178,7 +178,7 @@ class Handover(NamedTuple):
     """The sender's uptime, if it found all of ``records`` on its disk at its start."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class HandoverAck:
     """The sender's disk has the content of this handover."""
 
@@ -242,7 +242,7 @@ class Heartbeat(NamedTuple):
     """The sender's cluster time minus ``wall_ms``, in whole seconds."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class Goodbye:
     """The sender has left."""
 
@@ -327,7 +327,7 @@ class Want(NamedTuple):
     """(origin, first seq, last seq), both included."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotRequest:
     """A request for the whole state."""
 
@@ -337,7 +337,7 @@ class SnapshotRequest:
     """The seq of the requester's `Join`."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotHeader:
     """The start of a snapshot: the frozen causal context and the metadata of the lot."""
 
@@ -356,7 +356,7 @@ class SnapshotHeader:
     records."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotChunk:
     """Lot metadata, records (stays and tombstones) or remembered requests, packed by `codec`."""
 
@@ -368,7 +368,7 @@ class SnapshotChunk:
     the last one sent."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotAck:
     """Acknowledges the chunks up to ``index``, so that the source of the snapshot may send more."""
 
@@ -376,7 +376,7 @@ class SnapshotAck:
     index: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotTrailer:
     """The end of a snapshot: the numbers that the receiver must have counted, and the checksum of
     the frozen state."""
@@ -387,7 +387,7 @@ class SnapshotTrailer:
     checksum: bytes
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class SnapshotAbort:
     """Aborts the snapshot with this nonce. The receiver of the snapshot discards what it has
     staged."""
@@ -396,7 +396,7 @@ class SnapshotAbort:
     reason: str
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RootQuery:
     """A request for the state checksum of a node. Metrics have the class names as label values, so
     this message and its answer keep their released names."""
@@ -404,7 +404,7 @@ class RootQuery:
     nonce: int
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class RootAnswer:
     """The answer to a `RootQuery`."""
 
@@ -436,7 +436,7 @@ class Passage(NamedTuple):
     """Orders the messages. None: their order of arrival counts."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EnterAsk:
     """Asks the node that the sender takes for the gate's owner to decide whether a car may enter.
 
@@ -472,7 +472,7 @@ class EnterAsk:
     version 0.5.0 would deny the reading as invalid."""
 
 
-@dataclass(frozen=True, slots=True)
+@frozen
 class EnterAnswer:
     """What the owner of a gate decided, or which node owns the gate as far as the sender knows."""
 
