@@ -73,10 +73,12 @@ def keepalived_conf(address: str, config: Config) -> str:
         raise ConfigError(what, "run `parkingd install --api 0.0.0.0:9745`")
     if holds(address) and not _is_shared(address):
         raise ConfigError(f"{address} is this machine's own address", "give a free address")
-    scheme = "-k https" if config.api_cert else "http"
-    text = re.sub(r"(?m)^ *#.*\n", "", shipped("keepalived.conf"))
+    text = shipped("keepalived.conf")
+    if config.api_cert:  # The check for HTTPS is commented out.
+        text = re.sub(r"(?m)^ *script .*\n", "", text).replace("# script ", "script ")
+    text = re.sub(r"(?m)^ *#.*\n", "", text)
     for example, value in {
-        "http://127.0.0.1:9745": f"{scheme}://127.0.0.1:{api.port}",
+        "9745": str(api.port),
         "interface eth0": f"interface {_interface(IPv4Address(address))}",
         "virtual_router_id 44": f"virtual_router_id {IPv4Address(address).packed[-1] or 255}",
         "10.0.0.100": address,

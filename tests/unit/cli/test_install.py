@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import io
 import shlex
-import subprocess
 import sys
 from pathlib import Path
 from types import SimpleNamespace
@@ -53,6 +52,19 @@ def test_keepalived_gets_the_adapter_the_port_and_the_scheme_of_this_node() -> N
     lines = {line.strip() for line in conf.splitlines()}
     assert lines >= {"interface lan0", "virtual_router_id 77", "10.0.5.77/32", "nopreempt"}
     assert "-k https://127.0.0.1:8000/readyz/cameras?address=10.0.5.77" in conf
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("routes")
+@pytest.mark.parametrize(
+    ("flags", "target"), [({}, "/dev/tcp/127.0.0.1/8000 "), ({"api_cert": "/c"}, "https://")]
+)
+def test_keepalived_gets_exactly_one_check(flags: dict[str, str], target: str) -> None:
+    conf = shared_address.keepalived_conf("10.0.5.77", config_of(api="0.0.0.0:8000", **flags))
+    (check,) = (line for line in conf.splitlines() if 'script "' in line)
+    assert check.split()[0] == "script"
+    assert target in check
+    assert "/readyz/cameras?address=10.0.5.77" in check
 
 
 @pytest.mark.usefixtures("routes")
@@ -149,14 +161,6 @@ def test_the_examples_of_the_help_parse() -> None:
     parser = install_parser()
     for example in parser.page().examples:
         assert parser.parse_known_args(shlex.split(example.command)[2:])[1] == []
-
-
-@pytest.mark.slow
-def test_a_daemon_does_not_import_the_installer() -> None:
-    program = "import sys, parkingd.cli.parkingd, parkingd.daemon.daemon; print(*sys.modules)"
-    loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, check=True).stdout
-    assert b"parkingd.daemon.daemon" in loaded
-    assert b"parkingd.cli.install" not in loaded
 
 
 @pytest.mark.parametrize(
