@@ -1,0 +1,62 @@
+"""A node loads only what it can need, and loads that before its first car."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+
+from parkingd.devices.barriers.stand_in import Received, StandInRelay
+from tests.support.harness import Cluster, Daemon
+from tests.support.polling import until
+
+pytestmark = pytest.mark.slow
+
+NOT_NEEDED = {
+    "apprise",
+    "cryptography.x509",
+    "dns",
+    "h11",
+    "importlib.metadata",
+    "paho",
+    "parkingd.cli.grammar.commands",
+    "parkingd.cli.install",
+    "parkingd.client.answers",
+    "parkingd.peers.etcd.client",
+    "parkingd.web.office",
+    "prometheus_client",
+    "rich",
+    "zeroconf",
+}
+DEVICES = """
+[gates.1]
+direction = "in"
+barrier = { kind = "shelly", host = "127.0.0.1:%d", password = "secret", input = "open-only" }
+"""
+
+
+@pytest.fixture
+def node(cluster: Cluster) -> Daemon:
+    """A node that logs its imports. It has its own environment, so it is no fork."""
+    return cluster.start("gary", environment={"PYTHONPROFILEIMPORTTIME": "1"})
+
+
+def loaded(node: Daemon) -> set[str]:
+    modules = set(re.findall(r"(?m)^import time:.*\| +(\S+)$", node.stderr()))
+    assert "parkingd.node.node" in modules
+    return modules
+
+
+def test_a_node_loads_no_feature_that_is_turned_off(node: Daemon) -> None:
+    assert not loaded(node) & NOT_NEEDED
+
+
+def test_the_first_device_and_its_first_car_load_nothing(cluster: Cluster, node: Daemon) -> None:
+    at_start, file = loaded(node), cluster.root / "devices.toml"
+    pulses: list[Received] = []
+    with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+        file.write_text(DEVICES % relay.port)
+        node.read("devices", "apply", str(file))
+        node.read("enter", "ABC123", 1)
+        until(lambda: pulses, "the barrier opens")
+    assert not loaded(node) - at_start
