@@ -39,6 +39,7 @@ from tools.bench import (
     memory,
     month,
     office,
+    overhead,
     past,
     reading,
     repair,
@@ -90,6 +91,8 @@ ROWS: Final[dict[str, Measure]] = {
     "countmemory": estimate.measure_memory,
     "leave": leaving.measure,
     "start": starting.measure,
+    "startcpu": overhead.measure_start,
+    "checkcpu": overhead.measure_check,
     "arrivals": arrivals.measure,
     "read": reading.measure,
     "command": reading.measure_command,
@@ -117,6 +120,8 @@ PAIRED: Final = (
     "freeze",
     "thaw",
     "leave",
+    "startcpu",
+    "checkcpu",
     "drivers",
 )
 """The rows that can measure a released version, for a comparison on the same machine."""

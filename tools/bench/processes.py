@@ -35,6 +35,13 @@ def processor_s(pid: int) -> float:
     return sum(int((it / "schedstat").read_text().split()[0]) for it in threads) / 1e9
 
 
+def cpu_s(pid: int) -> tuple[float, float]:
+    """User and system CPU time in seconds, with that of ended threads and children."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    user, system, child_user, child_system = map(int, fields[11:15])
+    return (user + child_user) * TICK_S, (system + child_system) * TICK_S
+
+
 def written_bytes(pid: int) -> int:
     """The bytes that the process has caused to be written to a disk, as the kernel counts them."""
     lines = Path(f"/proc/{pid}/io").read_text().splitlines()
@@ -86,9 +93,7 @@ class Node(Daemon):
 
     def cpu_s(self) -> tuple[float, float]:
         """User and system CPU time since the start, in seconds, with that of ended children."""
-        fields = Path(f"/proc/{self.pid}/stat").read_text().rpartition(")")[2].split()
-        user, system, child_user, child_system = map(int, fields[11:15])
-        return (user + child_user) * TICK_S, (system + child_system) * TICK_S
+        return cpu_s(self.pid)
 
     def rss_bytes(self) -> int:
         """Resident memory now."""

@@ -29,9 +29,11 @@ FAULTS: Final = ("kill", "freeze", "cable", "silence", "stop")
 """``cable``: the adapter loses its carrier. ``silence``: it keeps it, and all packets are lost."""
 
 
-def start_keepalived(machine: Machine, files: Path, **settings: object) -> subprocess.Popen[bytes]:
+def start_keepalived(
+    machine: Machine, files: Path, example: Path = EXAMPLE, **settings: object
+) -> subprocess.Popen[bytes]:
     """Run the example with other values for these settings. The log is ``FILES.log``."""
-    text, config = EXAMPLE.read_text().replace("10.0.0.100", ADDRESS), files.with_suffix(".conf")
+    text, config = example.read_text().replace("10.0.0.100", ADDRESS), files.with_suffix(".conf")
     for name, value in settings.items():
         text = re.sub(rf"(?m)^ +{name} .*", f"{name} {value}", text)
     config.write_text(text)
