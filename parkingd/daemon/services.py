@@ -29,6 +29,7 @@ from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.documents.office import Site
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
+from parkingd.system.imports import without_module
 from parkingd.web.ops.scrape import DaemonView
 from parkingd.web.ops.tally import Tally
 
@@ -147,7 +148,8 @@ class Services:
     def update_mqtt(self, devices: Devices) -> None:
         """Connect, reconnect or disconnect MQTT, as the device settings demand."""
         if self._mqtt is None and devices.mqtt is not None:
-            from parkingd.devices.mqtt.service import MqttService, NodeAccess
+            with without_module("dns.resolver"):  # It is large, and paho needs it only for SRV.
+                from parkingd.devices.mqtt.service import MqttService, NodeAccess
 
             access = NodeAccess(
                 self._config.cluster, self._calls, self._driver.observe, self.pictures

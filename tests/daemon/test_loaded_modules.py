@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
+import socket
 import sys
 
 import pytest
 
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
+from parkingd.system.imports import without_module
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
 
@@ -48,8 +50,21 @@ def loaded(node: Daemon) -> set[str]:
     return modules
 
 
-def test_a_node_loads_no_feature_that_is_turned_off(node: Daemon) -> None:
+def test_a_node_loads_no_feature_that_is_turned_off(cluster: Cluster, node: Daemon) -> None:
     assert not loaded(node) & NOT_NEEDED
+    file = cluster.root / "devices.toml"
+    with socket.create_server(("127.0.0.1", 0)) as broker:
+        file.write_text(f'[mqtt]\nbroker = "127.0.0.1:{broker.getsockname()[1]}"\n')
+        node.read("devices", "apply", str(file))
+        until(lambda: "parkingd.devices.mqtt.service" in loaded(node), "MQTT is loaded")
+    assert loaded(node) & NOT_NEEDED == {"paho"}
+
+
+def test_hiding_a_module_does_not_affect_later_imports() -> None:
+    with without_module("re"), without_module("not_loaded"):
+        assert sys.modules["re"] is re
+    assert sys.modules["re"] is re
+    assert "not_loaded" not in sys.modules
 
 
 def test_the_first_device_and_its_first_car_load_no_package(cluster: Cluster, node: Daemon) -> None:
