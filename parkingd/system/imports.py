@@ -14,5 +14,5 @@ def without_module(name: str) -> Iterator[None]:
     try:
         yield
     finally:
-        if not sys.modules[name]:
+        if sys.modules.get(name) is None:
             del sys.modules[name]
