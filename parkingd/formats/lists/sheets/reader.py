@@ -18,7 +18,13 @@ import sys
 from collections.abc import Callable, Iterator
 from zipfile import ZipFile
 
-from python_calamine import CalamineError, CalamineWorkbook, SheetMetadata, SheetVisibleEnum
+from python_calamine import (
+    CalamineError,
+    CalamineWorkbook,
+    MergedCellsNotSupported,
+    SheetMetadata,
+    SheetVisibleEnum,
+)
 
 from parkingd.formats.lists.sheets.appearance import Appearance, MergedRange
 from parkingd.formats.lists.sheets.ods import OdsFile
@@ -66,10 +72,12 @@ def _rows(
     if appearance is None:
         appearance = Appearance()
         marks.append(UNSEEN_FORMATS)
-    sheet = workbook.get_sheet_by_name(about.name)
-    appearance.merged += [
-        MergedRange(*start, *end) for start, end in sheet.merged_cell_ranges or ()
-    ]
+    try:
+        sheet = workbook.get_sheet_by_name(about.name, load_merged_cells=True)
+    except MergedCellsNotSupported:  # The appearance of an .ods file has its merged cells.
+        sheet = workbook.get_sheet_by_name(about.name, load_merged_cells=False)
+    else:
+        appearance.merged += [MergedRange(*start, *end) for start, end in sheet.merged_cell_ranges]
     values, margin = (sheet.iter_rows(), sheet.start[1]) if sheet.start else ((), 0)
     for row in shown_rows(about.name, values, margin, appearance):
         row.marks.extend(marks)
