@@ -25,8 +25,8 @@ from tests.support.samples import (
     is_in,
 )
 
-LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local", "0.5.0/local")
-CAMERAS = ("0.3.0/cameras", "0.4.0/cameras", "0.5.0/cameras")
+LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local", "0.5.0/local", "0.6.0/local")
+CAMERAS = ("0.3.0/cameras", "0.4.0/cameras", "0.5.0/cameras", "0.6.0/cameras")
 
 
 @pytest.fixture(params=(*LOCAL, *CAMERAS))

@@ -10,7 +10,7 @@ from tests.support.samples import Sample
 
 @pytest.mark.slow
 def test_a_database_of_format_4_keeps_its_settings_and_its_format(cluster: Cluster) -> None:
-    sample = Sample("format-4")
+    sample = Sample("0.6.0/timetables")
     path = sample.restore("gary", cluster) / "parkingd.db"
     gary = sample.start(cluster, "gary", "--data-dir", path.parent)
     found = {it["key"]: it["value"] for it in gary.read("settings")["items"]}

@@ -24,9 +24,9 @@ ONLY_CODE = re.compile(r"parkingd\.|.*\(|(?:[A-Z][a-z]+){2,}\b")
 """What counts as code on the other pages, which also name plates, columns and keys of devices."""
 
 OTHER_NAMES = {
-    *("global_defs", "mypy", "ps", "Ready", "zmq.asyncio"),  # of other projects
-    *("annual", "as_long", "past.complete", "remark.some_code"),  # values and keys
-    *("dropped_oversize", "snapshots_not_sent", "record_outgrows_member"),  # composed or retired
+    *("mypy", "ps", "Ready", "zmq.asyncio"),  # of other projects
+    *("as_long", "past.complete", "remark.some_code"),  # values and keys
+    "dropped_oversize",  # composed
 }
 INDEXED = ("parkingd", "tools", "examples", "tests/support", "tests/sim", "tests/system")
 
