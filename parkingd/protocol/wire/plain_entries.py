@@ -123,7 +123,7 @@ def plain_entries(
             checks.plate(plate),
             checks.integer(gate, 0, GATES_MAX, "gate"),
             checks.optional_request_id(cause, "cause"),
-            (*extra, *later) if later else shared_extra(extra),
+            (*extra, "", group_in(later)) if later else shared_extra(extra),
         )
         stays.append(stay)
     return PlainEntries(stays)
