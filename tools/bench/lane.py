@@ -40,7 +40,7 @@ PAGE_PATHS: Final = ("/v1/status", "/v1/gates", "/v1/day")
 PAGE_EVERY_S: Final = 2.0
 """What the status page reads while the count changes, and how often."""
 PAGE_ANSWER_S: Final = 120.0
-"""Version 0.4.0 responds with the chart only when it has counted the imported cars."""
+"""A slow page does not fail the run: it shows in the rate of the responses."""
 
 FAULTS: Final = ("killed", "frozen", "cut off")
 
