@@ -73,6 +73,6 @@ INVITATION: Final = Target(
 CERTIFICATE: Final = Target(
     _open_certificate,
     _certificate_seeds,
-    ("parkingd.peers.secrets.certificates._not_after_s",),
+    ("cryptography.x509.load_der_x509_certificate",),
     (b"-----BEGIN CERTIFICATE-----", b"-----END ", b"00010101", b"99991231"),
 )
