@@ -202,7 +202,9 @@ def _wire_reports(parts: Parts, readiness: Readiness, now: Now) -> None:
     parts.gate_rows = GateRows(shared, parts.claims, parts.gates)
     machines, faults = parts.machines, parts.open_faults
     cameras = CameraWarnings(shared, parts.device_exchange, machines, faults)
-    parts.device_overview = DeviceOverview(shared, parts.device_exchange, parts.endpoints, cameras)
+    parts.device_overview = DeviceOverview(
+        shared, parts.device_exchange, parts.endpoints, cameras, parts.device_contacts.quality
+    )
     expected_members = ExpectedMembers(shared, parts.peering.book, now)
     members = MemberWarnings(
         shared, expected_members, parts.failure_detector, machines, parts.endpoints, faults

@@ -13,6 +13,7 @@ from parkingd.carpark.device_status.camera_warnings import CameraWarnings, clock
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import Report, ReportExchange
 from parkingd.carpark.device_status.listing import device_list
+from parkingd.carpark.device_status.quality import ReadingQuality
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.time.ids import Now
@@ -31,7 +32,9 @@ class DeviceOverview:
         exchange: ReportExchange,
         endpoints: Endpoints,
         cameras: CameraWarnings,
+        quality: ReadingQuality,
     ) -> None:
+        self._quality = quality
         self._cameras = cameras
         self._endpoints = endpoints
         self._shared = shared
@@ -105,7 +108,8 @@ class DeviceOverview:
         else:
             state = "ok" if latest.state.heard_ms else "waiting"
         offset_ms = clock_offset_ms(reports)
-        day = self._cameras.quality(reports)
+        # The reports are up to a second behind this node's own counts.
+        day = max(self._cameras.quality(reports), self._quality.of(latest.state.name, now))
         return CameraRow(
             name=latest.state.name,
             state=state,

@@ -6,7 +6,8 @@ from random import Random
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, CameraView
+from parkingd.protocol.api.commands import AskToEnter, CameraView, ReadCameras
+from parkingd.protocol.api.outcomes import CameraList
 from tests.unit.carpark.device_status.settings import faults
 from tests.unit.carpark.lanes.site import IN, OUT, Site
 
@@ -34,6 +35,13 @@ def test_each_car_counts_once_by_its_best_reading_also_after_a_restart(posts: st
     rows = map(site.camera, (IN, OUT))
     shown = [(it.cars, it.exits, it.unreadable_share, it.unmatched_share) for it in rows]
     assert shown == [(4, 0, 0.25, None), (2, 2, 0, 0.5)]
+
+
+def test_a_car_is_counted_as_soon_as_it_has_its_response() -> None:
+    site = Site()
+    site.read(IN, PLATES[0])
+    (row,) = site.box.ask(ReadCameras(IN), CameraList).items
+    assert (row.cars, row.unreadable_share) == (1, 0)
 
 
 def test_a_reading_counts_for_its_camera_for_a_day() -> None:
