@@ -1006,7 +1006,10 @@ class Node:
         replica.state.finish_erasures()
         lines, moved, erased, before_ms = journal.take()
         batch = replica.take_batch(lines, moved, erased, before_ms)
-        census = self._journal_sync.pull.census(self._now)
-        batch = batch._replace(may_lack_cars=self._damage_repair.may_lack_cars, census=census)
+        batch = batch._replace(
+            may_lack_cars=self._damage_repair.may_lack_cars,
+            census=self._journal_sync.pull.census(self._now),
+            shared_since_ms=self._journal_sync.oldest_ms(self._now),
+        )
         journal.submitted(batch.token, lines)
         return batch

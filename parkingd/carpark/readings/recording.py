@@ -42,6 +42,7 @@ from parkingd.core.cars.stays import (
     stay_since_ms,
 )
 from parkingd.core.events.kinds import (
+    FLAG_MISSED_EXIT,
     MATCHED_NONE,
 )
 from parkingd.core.events.records import (
@@ -174,6 +175,9 @@ class Recording:
         physical_ms = self._shared.event_time_ms(now)
         plausible = self._latest_plausible(command, now)
         doubtful = self._doubtful_records(command, plate, at, now)
+        replaces_stay = inside and any(
+            is_before(it, at, plausible) and it not in doubtful for it in inside
+        )
         event = mint_entry(
             replica,
             plate,
@@ -182,6 +186,7 @@ class Recording:
             command.request,
             physical_ms=physical_ms,
             at=at,
+            flags=FLAG_MISSED_EXIT if replaces_stay else 0,
             latest=plausible,
             spared=doubtful,
         )

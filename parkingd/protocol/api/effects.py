@@ -62,6 +62,9 @@ class Persist(NamedTuple):
     journal_before: int | None = None
     """Delete journal lines that are older than this time (wall milliseconds). The store may do so
     in small steps, so that no commit is long."""
+    shared_since_ms: int = 0
+    """Nodes no longer copy the journal lines from before this wall time, so those lines may have
+    gaps. After a long absence, ``journal_before`` is months behind this time."""
     census: Census | None = None
     """The wall time, and the number of cars inside after this batch: the store anchors its counts
     to it. None while the node may lack lines that it can still copy, or has no reliable time."""

@@ -96,6 +96,7 @@ from parkingd.protocol.values.lines import (
     DENIAL_SUMMARY,
     GROUP,
     LOCAL,
+    MISSED_EXIT,
     MOVED_TO,
     READ_AS,
     SECOND_PLATES,
@@ -126,7 +127,7 @@ AHEAD_MS_MAX: Final = 60_000
 arrival time, because it would otherwise outlive the retention period."""
 
 _ENTERED_FLAGS: Final = FLAG_MERGED | FLAG_IMPORTED | FLAG_ADMITTED
-_SHOWN_FLAGS: Final = ((FLAG_MISSED_EXIT, "missed_exit"), (FLAG_BLOCKED, "blocked"))
+_SHOWN_FLAGS: Final = ((FLAG_MISSED_EXIT, MISSED_EXIT), (FLAG_BLOCKED, "blocked"))
 _RECORDED_AGAIN: Final = FLAG_REDATED | FLAG_REREAD
 
 

@@ -54,6 +54,8 @@ class CountUpdater:
         self._quarters = quarters
         self.oldest_ms = 0
         """Lines from before this wall time have expired."""
+        self.shared_since_ms = 0
+        """See `Persist.shared_since_ms`."""
         self.erased = Erasures()
         self.census: Census | None = None
         """The time and the number of cars inside, as the last batch gave them."""
@@ -150,7 +152,9 @@ class CountUpdater:
             changes: list[tuple[Line, LineVerdict | None]] = []
             neighbours = shared_lines.neighbours(self._connection, period, spans, upto)
             for plate, plate_lines in neighbours.items():
-                changes += verdicts.judge(plate, plate_lines, spans[plate][0], self.is_gone)
+                changes += verdicts.judge(
+                    plate, plate_lines, spans[plate][0], self.is_gone, self.shared_since_ms
+                )
             self._put(changes)
         self._put_twins(shared_lines.denials_of_requests(self._connection, lines))
         self.touch(it.at_ms for it in lines)

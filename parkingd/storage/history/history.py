@@ -102,6 +102,7 @@ class History:
         """Correct, erase and expire lines as this batch says. If the batch asks for any of these,
         its new lines must have been inserted."""
         self._counter.census = batch.census
+        self._counter.shared_since_ms = batch.shared_since_ms
         for moved in batch.journal_moved:
             self._move(moved)
         for erased in batch.journal_erased:

@@ -30,7 +30,14 @@ from parkingd.protocol.history.past.verdicts import (
     plates_of,
     replay_ms,
 )
-from parkingd.protocol.values.lines import AFTER, DENIAL_SUMMARY, LOCAL, WAS, Occurrence
+from parkingd.protocol.values.lines import (
+    AFTER,
+    DENIAL_SUMMARY,
+    LOCAL,
+    MISSED_EXIT,
+    WAS,
+    Occurrence,
+)
 from parkingd.protocol.values.past import Position
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.disk.failures import decoding
@@ -132,6 +139,9 @@ _REPLACED: Final = (
     f"FROM journal INDEXED BY journal_was WHERE type = 'corrected' AND {_WAS} = asked"
 )
 """The corrections that have replaced the plate. They too say that its car is not inside."""
+_IS_UNUSUAL: Final = (
+    f"""type = 'removed' OR instr(detail, '"{VERDICT}"') OR instr(detail, '"{MISSED_EXIT}"')"""
+)
 _SPANS: Final = f"""
 SELECT json_group_array(json_array(asked,
     min(coalesce((SELECT {_AT} {_PREVIOUS} {_NEWEST_FIRST} LIMIT 1), (SELECT max({_AT}) {_REPLACED}
@@ -141,7 +151,7 @@ SELECT json_group_array(json_array(asked,
     ifnull((SELECT max(at)
         FROM (SELECT {_AT} AS at, seq {_NEXT} ORDER BY {_PERIOD}, {_AT} LIMIT {REPEAT_LINES})
         WHERE ?3 IS NULL OR seq <= ?3 AND seq NOT IN unjudged), until),
-    (SELECT count(*) + total(type = 'removed' OR instr(detail, '"{VERDICT}"')) < 2 {_AT_SINCE})
+    (SELECT count(*) + total({_IS_UNUSUAL}) < 2 {_AT_SINCE})
         AND NOT EXISTS (SELECT 1 {_REPLACED} AND {_AT} = since)))
 FROM (SELECT json_extract(value, '$[0]') AS asked, json_extract(value, '$[1]') AS since,
     json_extract(value, '$[2]') AS until FROM json_each(?1) LIMIT -1 OFFSET 0)"""

@@ -155,9 +155,9 @@ class Year:
         sizes = *stored[:2], month.resident_bytes, month.restarted_bytes
         print(
             f"{day + 1:5}{len(site.daemons):9}{len(self._cars.inside):8}{stored.car_lines:9}"
-            f"{stored.tombstones:12}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}{sizes[2] / 1e6:8.1f}"
-            f"{sizes[3] / 1e6:8.1f}{start_s:9.2f}{time.monotonic() - self._began_s:9.0f}"
-            f"  {peaks}",
+            f"{len(stored.tombstones):12}{sizes[0] / 1e6:9.1f}{sizes[1] / 1e6:9.1f}"
+            f"{sizes[2] / 1e6:8.1f}{sizes[3] / 1e6:8.1f}{start_s:9.2f}"
+            f"{time.monotonic() - self._began_s:9.0f}  {peaks}",
             flush=True,
         )
         return month

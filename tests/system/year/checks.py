@@ -119,8 +119,9 @@ def check_expiry(stored: Stored, expected: Expected) -> Iterator[str]:
         fewest = cars.plates_left_since(first)
         pinned = cars.passages_since(left - 2) - cars.passages_since(left + 2)
         most = max(ABSENT_TOMBSTONES, fewest + pinned)
-    if not fewest <= stored.tombstones <= most:
-        yield f"{stored.tombstones} tombstones, not {fewest} to {most}"
+    if not fewest <= len(stored.tombstones) <= most:
+        oldest = min(stored.tombstones.items(), key=lambda it: cars.left.get(it[0], 0), default=())
+        yield f"{len(stored.tombstones)} tombstones, not {fewest} to {most}; the oldest: {oldest}"
     if stored.requests > (requests := cars.passages_since(today - 1)):
         yield f"{stored.requests} request ids, more than the {requests} of two days"
     if stored.oldest_quarter * QUARTER_S * 1000 < expected.midnight_ms(today + 1 - COUNTS_DAYS):

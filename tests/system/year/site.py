@@ -47,8 +47,8 @@ class Stored(NamedTuple):
     """Without the free pages of the database, and without its write-ahead log."""
     car_lines: int
     oldest_line_ms: int
-    tombstones: int
-    """The plates with a tombstone. Concurrent exits leave two tombstones."""
+    tombstones: dict[str, list[Any]]
+    """Plate -> one of its tombstones. Concurrent exits leave two."""
     requests: int
     oldest_quarter: int
 
@@ -171,7 +171,7 @@ class Site:
             rows = [
                 msgpack.unpackb(it)[1:] for (it,) in database.execute("SELECT packed FROM record")
             ]
-            tombstones = len({row[PLATE] for row in rows if len(row) == TOMBSTONE_FIELDS})
+            tombstones = {row[PLATE]: row for row in rows if len(row) == TOMBSTONE_FIELDS}
         path.unlink()
         file_bytes = sum(it.stat().st_size for it in files)
         return Stored(file_bytes, *numbers[:3], tombstones, *numbers[3:])

@@ -1,15 +1,37 @@
-"""Reads histories, and copies one into another as the exchange between two nodes does."""
+"""Writes and reads histories, and copies one into another as two nodes do."""
 
 from __future__ import annotations
 
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.values.past import Compare, ListChanges, ReadPage, ReadPast, TakePage
 from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.journal_table import greatest_seq
 from tests.support.memory_history import MemoryHistory
 
 DAY_MS = 24 * 3_600_000
 MONDAY_MS = 1_790_000_000_000 // DAY_MS * DAY_MS
 NOTHING_ERASED = ErasedLines(0, ())
+
+
+def line(
+    at_ms: int, kind: str, plate: str | None, origin: int = 1, id_: int = 0, **detail: object
+) -> Occurrence:
+    """A line without a seq. Its time is also its number, and by default its request id."""
+    number, request = None if kind.startswith("deni") else at_ms + 1, id_ or at_ms + 1_000
+    fields = "n", origin, number, None, request.to_bytes(16, "big"), tuple(detail.items())
+    return Occurrence(0, MONDAY_MS + at_ms, kind, plate, 1, *fields)
+
+
+def write(history: MemoryHistory, *lines: Occurrence, **fields: object) -> MemoryHistory:
+    first = greatest_seq(history.connection) + 1
+    numbered = tuple(it._replace(seq=seq) for seq, it in enumerate(lines, first))
+    history.apply(Persist(journal=numbered, **fields))
+    return history
+
+
+def history_of(*lines: Occurrence) -> MemoryHistory:
+    return write(MemoryHistory.empty(), *lines)
 
 
 def pull(

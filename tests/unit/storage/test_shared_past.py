@@ -11,7 +11,6 @@ import pytest
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.anchors import EPOCH_QUARTERS, EPOCHS_SUMMED, sum_start
 from parkingd.protocol.values.lines import AHEAD, ErasedLines, LineFilter, MovedLines, Occurrence
@@ -36,31 +35,14 @@ from tests.unit.storage.histories import (
     MONDAY_MS,
     NOTHING_ERASED,
     all_counts,
+    history_of,
+    line,
     past_of,
     pull,
+    write,
 )
 
 FIRST = MONDAY_MS // QUARTER_MS
-
-
-def line(
-    at_ms: int, kind: str, plate: str | None, origin: int = 1, id_: int = 0, **detail: object
-) -> Occurrence:
-    """A line without a seq. Its time is also its number, and by default its request id."""
-    number, request = None if kind.startswith("deni") else at_ms + 1, id_ or at_ms + 1_000
-    fields = "n", origin, number, None, request.to_bytes(16, "big"), tuple(detail.items())
-    return Occurrence(0, MONDAY_MS + at_ms, kind, plate, 1, *fields)
-
-
-def write(history: MemoryHistory, *lines: Occurrence, **fields: object) -> MemoryHistory:
-    first = greatest_seq(history.connection) + 1
-    numbered = tuple(it._replace(seq=seq) for seq, it in enumerate(lines, first))
-    history.apply(Persist(journal=numbered, **fields))
-    return history
-
-
-def history_of(*lines: Occurrence) -> MemoryHistory:
-    return write(MemoryHistory.empty(), *lines)
 
 
 def push(history: MemoryHistory, pushed: Occurrence) -> MemoryHistory:

@@ -123,7 +123,7 @@ def merged_counts(own: QuarterCounts, other: QuarterCounts, *, is_expired: bool)
 
     While no lines have expired at either node, the own counts are kept: they converge when the
     lines are exchanged. Otherwise the counts that include more lines win, then the counts with more
-    repeated requests.
+    repeated requests, then those that add more cars.
     """
     anchor = merged_anchor(own.anchor, other.anchor)
     if (own.is_closed or other.is_closed or is_expired) and _weight(other) > _weight(own):

@@ -23,7 +23,7 @@ from parkingd.core.plates.similarity import plate_distance
 from parkingd.protocol.api.arguments import WALL_MS_MAX
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.context.journal import MORE
-from parkingd.protocol.values.lines import AFTER, AHEAD, MOVED, WAS
+from parkingd.protocol.values.lines import AFTER, AHEAD, MISSED_EXIT, MOVED, WAS
 
 VERDICT: Final = "verdict"
 """The detail key of a stored verdict."""
@@ -214,15 +214,36 @@ def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict 
     return LineVerdict(1, more, stay_s, basis_ms)
 
 
+def _was_inside(
+    line: Line, by_replay: bool | None, last_ms: int, shared_since_ms: int
+) -> bool | None:
+    """Whether the car was inside before this journal line. ``by_replay`` is the answer of the
+    previous line, which has the time ``last_ms``.
+
+    If nodes no longer share the previous line, the lines after it may be missing for good. What the
+    origin of this line knew then overrules the replay. An entry that is no longer shared either
+    adds no car in case of doubt, so that it loses a tie in `merging.merged_counts`.
+    """
+    if last_ms >= shared_since_ms or default_more(line) == 0:
+        return by_replay
+    if default_more(line) < 0:
+        entered_ms = line.at_ms - 1_000 * line.integer("stay_s")
+        return entered_ms > last_ms or by_replay
+    has_replaced_stay = MISSED_EXIT in line.detail
+    if line.at_ms < shared_since_ms:
+        return has_replaced_stay or by_replay
+    return has_replaced_stay and by_replay
+
+
 def judge(
-    plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone
+    plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone, shared_since_ms: int
 ) -> Iterator[tuple[Line, LineVerdict | None]]:
     """Recompute the verdicts of a plate's journal lines (what each line counts), by replaying the
     lines in time order. Yields each line from ``since_ms`` on whose verdict changes, with the new
     verdict.
 
     ``lines`` must be consecutive, and include the earlier lines on which the first recomputed line
-    depends.
+    depends. Only the lines before ``shared_since_ms`` may have gaps that no copy will fill.
     """
     requests: dict[tuple[str, str], tuple[int, int]] = {}
     is_inside, last_ms, last_correction = None, NO_BASIS, None
@@ -247,7 +268,8 @@ def judge(
             elif place - seen_place <= REPEAT_LINES and at_ms - seen_ms < REPEAT_MS:
                 verdict = LineVerdict(0, 0, basis_ms=seen_ms)
             elif stored is None or not is_final or last_ms > stored.basis_ms != NO_BASIS:
-                verdict = _against(line, is_inside, last_ms)
+                was_inside = _was_inside(line, is_inside, last_ms, shared_since_ms)
+                verdict = _against(line, was_inside, last_ms)
             if verdict != stored:
                 yield line, verdict
         if line.request and line.type != "redated" and verdict != DISTANT:

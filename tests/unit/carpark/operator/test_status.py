@@ -119,7 +119,7 @@ def test_an_entry_of_a_car_that_is_inside_warns_of_the_missed_exit() -> None:
     entry = b.ask(Track("KA1", 2, None), Entry)
     assert entry.warnings == ("missed_exit",)
     assert a.ask(ReadLot(), Lot).inside == 1
-    assert stage.mono_ms
+    assert [dict(it.detail).get("missed_exit") for it in a.lines("entered")] == [None, True]
 
 
 def test_an_exit_succeeds_whatever_the_state_of_the_lot() -> None:

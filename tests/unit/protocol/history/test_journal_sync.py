@@ -585,3 +585,16 @@ def test_no_valid_message_of_a_member_raises(others: list[msg.Message], page: ms
         b.receive(a.sender(a.route), message)
     b.track("EF3")
     assert cars(b)["entered", "EF3"] == 1
+
+
+@pytest.mark.slow
+def test_a_returning_node_tells_its_store_which_lines_are_no_longer_shared() -> None:
+    stage = PastStage()
+    a, b = stage.found("a", "b")
+    b.kill()
+    a.track("KA1")
+    stage.mono_ms += 40 * DAY_MS
+    b.start(knows=["a"])
+    stage.pass_ms(5_000)
+    ((batch, line),) = [(it, line) for it in b.batches for line in it.journal if line.plate]
+    assert round((batch.shared_since_ms - line.at_ms) / DAY_MS) == 10
