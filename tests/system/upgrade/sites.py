@@ -43,7 +43,7 @@ def _exits(plates, hours_ago):
     return tuple(f"exit {it} 2 --time {60 * hours_ago - n}m" for n, it in enumerate(plates))
 
 
-def _days_with_a_loop():
+def days_with_a_loop():
     """Four cars come each day, and the loop misses one of them. Today's cars are inside."""
     plates = unlike_plates(20)
     for day in reversed(range(5)):
@@ -71,7 +71,7 @@ SITES: Final = {
         (
             *_entries(_RESIDENTS, 150),
             *(f"list add {it}" for it in _RESIDENTS),
-            *_days_with_a_loop(),
+            *days_with_a_loop(),
         ),
         5,
         LOOP_OUT,

@@ -14,7 +14,7 @@ import pytest
 
 from tests.support.harness import with_clock_ahead
 from tests.system.strong.etcd import EtcdCluster
-from tests.system.upgrade.sites import COMMON, GATE, SITES
+from tests.system.upgrade.sites import COMMON, GATE, SITES, days_with_a_loop
 
 HOUR_S, DAY_S = 3_600, 86_400
 TREE = sys.executable
@@ -125,3 +125,24 @@ class TestDataOfVersion040:
                 inside = node.read("lot")["inside"]
             assert (inside == machine.site.inside) == (first == TREE)
             assert machine.answers(second, upgraded)["inside"] == inside
+
+    def test_stay_hours_keeps_the_count_of_a_loop_through_version_0_5_0(
+        self, cluster, release, previous
+    ):
+        """No ticket holder is inside, because 0.5.0 applies that limit to holders at once."""
+        history = (*days_with_a_loop(), "set stay-hours 24")
+        machine = Machine(cluster, SITES["loop"]._replace(history=history))
+        data = machine.write(release.python)
+        with machine.opened(previous.python, data) as (_, upgraded):
+            pass
+        assert machine.answers(TREE, upgraded) == machine.answers(release.python, data)
+
+    def test_cars_that_were_counted_by_hand_take_reserved_spaces_first(self, cluster, release):
+        """The changelog of 0.5.0 names this difference."""
+        site = SITES["count-by-hand"]
+        history = ("set spaces 20 --group staff", *site.history)
+        machine = Machine(cluster, site._replace(history=history))
+        data = machine.write(release.python)
+        before, after = (machine.answers(it, data) for it in (release.python, TREE))
+        assert before["inside"] == after["inside"] == site.inside
+        assert (before["free_for_all"], after["free_for_all"]) == (0, after["free"])
