@@ -45,5 +45,8 @@ for module_name, pattern in MISSING.items():
     module = importlib.import_module(module_name)
     for name in [it for it in vars(module) if re.fullmatch(pattern, it)]:
         delattr(module, name)
+if hasattr(os, "process_cpu_count"):  # `os` does the same where it lacks `sched_getaffinity`.
+    os.process_cpu_count = os.cpu_count
 sys.addaudithook(hide_kernel_files)
+del sys.platform  # Newer interpreters would cache this value, and skip the property.
 sys.__class__ = PlatformOfProduct
