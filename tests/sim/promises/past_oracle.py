@@ -72,13 +72,15 @@ def stored_lines(machine: Machine) -> list[StoredLine]:
         f" FROM journal WHERE event IS NOT NULL OR type IN {DENIALS} ORDER BY seq"
     )
     lines = []
-    copied_changes = set()
+    mode_changes = set()
     for row in machine.disk.history.connection.execute(sql):
         seq, at_ms, plate, replica, number, text, type_ = row
-        if type_ == "mode_changed" and seq < 0:
-            copied_changes.add((replica, number))
-        elif (replica, number) in copied_changes:
-            continue  # Every node writes this line, perhaps after its copy. Readers get only one.
+        if seq > 0 and (replica, number) in mode_changes:
+            # Every node writes this line, also after its copy, and again after its clock was set
+            # back. Readers get only one.
+            continue
+        if type_ == "mode_changed":
+            mode_changes.add((replica, number))
         detail = json.loads(text)
         if LOCAL not in detail:
             identity = _identity(replica & REPLICA_MAX, number, at_ms - detail.get(MOVED, 0))

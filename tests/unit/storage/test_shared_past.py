@@ -435,6 +435,13 @@ def test_an_event_that_is_applied_after_its_copy_has_one_shared_line() -> None:
     assert pull(old, new) == 0
 
 
+def test_a_change_of_a_mode_that_a_node_writes_twice_has_one_shared_line() -> None:
+    """The node's clock was set back across a time of the timetable."""
+    change = line(0, "mode_changed", None)
+    history = history_of(change, change)
+    assert (len(own_lines(history)), len(past_of(history))) == (2, 1)
+
+
 def test_a_repeat_stays_one_after_its_plate_is_erased_from_lines_and_copies() -> None:
     old = history_of(line(0, "entered", "A", 1, 7), line(1, "entered", "A", 2, 7))
     copied, late = MemoryHistory.empty(), MemoryHistory.empty()
