@@ -264,6 +264,10 @@ class StayTable:
             start = text.find(f"\n{UNREADABLE}", end)
         return list(filter(is_unreadable, found))
 
+    def all_tombstones(self) -> Iterable[Tombstone]:
+        """Every tombstone. The result is valid until the table changes."""
+        return _all_records(self._tombstones, self.tombstone_count)
+
     def unreadable_tombstones(self) -> list[Tombstone]:
         """The tombstones of all cars whose plate could not be read."""
         return [
@@ -290,7 +294,7 @@ class StayTable:
             for entry in compress(entries, map(not_, is_single)):
                 others += cast("tuple[Stay, ...]", entry)
             keys, entries = list(compress(keys, is_single)), list(compress(entries, is_single))
-        others.extend(_all_records(self._tombstones, self.tombstone_count))
+        others.extend(self.all_tombstones())
         others.extend(more)
         return Cut(self._packed, keys, cast("list[Stay | bytes]", entries), others)
 
@@ -359,7 +363,7 @@ class StayTable:
             return
         self._stale_order_entries = 0
         kept: dict[ReplicaId, set[int]] = {origin: set() for origin in self.tombstone_order}
-        for seq, origin, *_ in _all_records(self._tombstones, self.tombstone_count):
+        for seq, origin, *_ in self.all_tombstones():
             kept[origin].add(seq)
         for origin, order in self.tombstone_order.items():
             seqs = kept[origin]

@@ -38,7 +38,8 @@ from bisect import insort
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from heapq import nsmallest
-from itertools import islice
+from itertools import islice, repeat
+from operator import itemgetter
 from typing import Final, cast
 
 from parkingd.core.cars import erasure
@@ -172,6 +173,13 @@ def stay_effect(stay: Stay) -> RequestEffect:
     elif flags & FLAG_IMPORTED:
         verb = VERB_IMPORT
     return (time, verb, plate, origin, seq, gate, 0, None)
+
+
+def _ended_causes(tombstone: Tombstone) -> tuple[bytes, ...]:
+    """The causes of the stays that this tombstone has ended. An exit names the stays that it
+    matched first, and then those of earlier visits."""
+    causes = tombstone[CAUSES]
+    return causes if is_of_removal(tombstone) else causes[: tombstone[MATCHED]]
 
 
 class Stays(StayTable):
@@ -396,15 +404,19 @@ class Stays(StayTable):
         time = effect[EFFECT_TIME]
         if request in self._closed or request in self._removed:
             for tombstone in self.tombstones_of(effect[EFFECT_PLATE]):
-                # An exit names the stays that it matched first, and then those of earlier visits.
-                ended = (
-                    tombstone[CAUSES]
-                    if is_of_removal(tombstone)
-                    else tombstone[CAUSES][: tombstone[MATCHED]]
-                )
-                if request in ended:
+                if request in _ended_causes(tombstone):
                     time = max(time, tombstone_time(tombstone))
         return time
+
+    def load_requests(self, requests: Sequence[bytes], effects: Sequence[RequestEffect]) -> None:
+        """Insert the stored requests in the order of their `retention_start`, because they expire
+        from the front. The tombstones must be loaded already."""
+        by_time = sorted((it for it in self.all_tombstones() if it[CAUSES]), key=tombstone_time)
+        ends = {cause: tombstone_time(it) for it in by_time for cause in _ended_causes(it)}
+        times = map(itemgetter(EFFECT_TIME), effects)
+        starts = list(map(max, times, map(ends.get, requests, repeat(0))))
+        places = sorted(range(len(starts)), key=starts.__getitem__)
+        self.requests.update((requests[it], effects[it]) for it in places)
 
     def forget_requests(
         self, before: HybridTime, latest: HybridTime = HYBRID_MAX, spared: int = 0
@@ -602,6 +614,34 @@ class Stays(StayTable):
         if order and seq <= order[-1][SEQ]:
             insort(order, (seq, plate))
         else:
+            order.append((seq, plate))
+
+    def add_tombstones(self, tombstones: Iterable[Tombstone], *, save: bool = True) -> None:
+        """Insert many tombstones as `add_tombstone` does, with a fast path for the common case: an
+        exit that hides no stored stay, and is the latest of its origin."""
+        entries, slots, closed, erased = self._entries, self._tombstones, self._closed, self.erased
+        by_cause, plate_of, orders = self._by_cause, self._packed.plate_of, self.tombstone_order
+        for tombstone in tombstones:
+            seq, origin, _, plate, _, _, causes, _, _ = tombstone
+            order = orders.get(origin)
+            if (
+                (erased and erased_key(plate) in erased)
+                or not order
+                or seq <= order[-1][SEQ]
+                or plate in entries
+                or not plate.isascii()
+                or ERASED in plate
+                or is_of_removal(tombstone)
+                or (entries and any(it in by_cause or plate_of(it) for it in causes))
+            ):
+                self.add_tombstone(tombstone, save=save)
+                continue
+            if save:
+                self.unsaved.records.append(tombstone)
+            slots[plate] = (*slot_records(slots[plate]), tombstone) if plate in slots else tombstone
+            for cause in causes:
+                closed[cause] = closed.get(cause, 0) + 1
+            self._count_tombstone(plate, tombstone, 1)
             order.append((seq, plate))
 
     def _remove_tombstone_of(self, plate: str, dot: Dot) -> bool:

@@ -55,10 +55,12 @@ from parkingd.core.events.records import (
     SEQ,
     STAY_FIELDS,
     TIME,
+    TOMBSTONE_FIELDS,
     UNREAD_FIELDS,
     Record,
     Stay,
     StayExtra,
+    Tombstone,
     dot_of,
     removal_tombstone,
     stay_cause,
@@ -635,17 +637,23 @@ class LotState:
         self._erase(events)
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
-        """Insert many records unconditionally, with a fast path for stays."""
+        """Insert many records unconditionally, with fast paths for stays and tombstones."""
         erased = self.stays.erased
         stays: list[Stay] = []
+        tombstones: list[Tombstone] = []
         others: list[Record] = []
         for record in records:
             if len(record) == STAY_FIELDS and not (erased and erased_key(record[PLATE]) in erased):
                 stays.append(record)
+            elif len(record) == TOMBSTONE_FIELDS and not (
+                erased and erased_key(record[PLATE]) in erased
+            ):
+                tombstones.append(record)
             else:
                 others.append(record)
         if stays:
             self.stays.add_stays(stays, save=save)
+        self.stays.add_tombstones(tombstones, save=save)
         for record in others:
             self.add_record(record, save=save)
 

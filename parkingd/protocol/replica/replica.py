@@ -226,12 +226,12 @@ class Replica:
         records, requests = iter(stored.records), iter(stored.requests)
         while chunk := [packed for _, _, packed in islice(records, CHUNK_RECORDS_MAX)]:
             state.add_records(unpack_rows_untrusted(chunk), save=False)
-        by_id: dict[bytes, RequestEffect] = {}
+        ids: list[bytes] = []
+        effects: list[RequestEffect] = []
         while part := dict(islice(requests, CHUNK_RECORDS_MAX)):
-            by_id.update(zip(part, unpack_effects_untrusted([*part.values()]), strict=True))
-        # Requests expire from the front, and the disk returns them in the order of their ids.
-        by_age = sorted(by_id, key=lambda it: state.stays.retention_start(it, by_id[it]))
-        state.stays.requests.update((request, by_id[request]) for request in by_age)
+            ids += part
+            effects += unpack_effects_untrusted([*part.values()])
+        state.stays.load_requests(ids, effects)
         # A node whose clock was behind erased only up to its own time.
         erase_requests(state.stays, state.stays.erased)
         rows = unpack_rows_untrusted([packed for _, packed in stored.pending])

@@ -60,7 +60,8 @@ from parkingd.protocol.values.limits import (
     EVENT_BYTES_MAX,
     GATES_MAX,
 )
-from parkingd.protocol.wire import checks
+from parkingd.protocol.wire import checks, column_checks
+from parkingd.protocol.wire.column_checks import present
 from parkingd.protocol.wire.event_arrays import FLAGS_MAX, KIND_MAX
 
 Column: TypeAlias = tuple[object, ...]
@@ -163,8 +164,7 @@ def records_of(groups: object) -> list[Record]:
 
 def effects_of_rows(rows: object) -> list[RequestEffect]:
     """The remembered effects of an array of rows. The array must not be empty. Raises WireError."""
-    items = checks.array(rows, CHUNK_RECORDS_MAX, "requests")
-    arrays = [checks.fields(row, EFFECT_FIELDS, "request") for row in items]
+    arrays = column_checks.arrays(checks.array(rows, CHUNK_RECORDS_MAX, "requests"), "request")
     return _effects(_columns(arrays, EFFECT_FIELDS, "request"))
 
 
@@ -213,34 +213,29 @@ def _unpacked(packed: object, count: int, seq: int, origin: int, time: int) -> C
     columns = [checks.array(column, CHUNK_RECORDS_MAX, "column") for column in group[1 : count + 1]]
     if len(set(map(len, columns))) != 1 or not columns[0]:
         raise checks.malformed("columns of unequal length")
-    last = len(table) - 1
     bound = checks.TIME_MAX
-    columns[origin] = tuple(
-        [table[checks.integer(it, 0, last, "origin")] for it in columns[origin]]
-    )
+    indexes = column_checks.integers(columns[origin], 0, len(table) - 1, "origin")
+    columns[origin] = tuple(map(table.__getitem__, indexes))
     for delta in (seq, time):
-        differences = [checks.integer(it, -bound, bound, "difference") for it in columns[delta]]
+        differences = column_checks.integers(columns[delta], -bound, bound, "difference")
         columns[delta] = tuple(accumulate(differences))
     return tuple(columns)
 
 
 def _stays(columns: Columns) -> list[Stay]:
-    stays = list(zip(*columns, strict=True))
-    for stay in stays:
-        _check_common_fields(stay)
-        checks.optional_request_id(stay[CAUSE], "cause")
-        if stay[EXTRA] is not None:
-            _check_extra(checks.fields(stay[EXTRA], EXTRA_FIELDS, "extra"))
-    return cast("list[Stay]", stays)
+    _check_common_fields(columns)
+    column_checks.request_ids(present(columns[CAUSE]), "cause")
+    for extra in present(columns[EXTRA]):
+        _check_extra(checks.fields(extra, EXTRA_FIELDS, "extra"))
+    return cast("list[Stay]", list(zip(*columns, strict=True)))
 
 
 def _tombstones(columns: Columns) -> list[Tombstone]:
-    for tombstone in zip(*columns, strict=True):
-        _check_common_fields(tombstone)
-        checks.optional_request_id(tombstone[REQUEST], "request")
-        checks.request_ids(tombstone[CAUSES], CAUSES_MAX, "causes")
-        checks.integer(tombstone[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
-        checks.optional_integer(tombstone[SINCE], 0, checks.WALL_MS_MAX, "since")
+    _check_common_fields(columns)
+    column_checks.request_ids(present(columns[REQUEST]), "request")
+    column_checks.arrays_of_request_ids(columns[CAUSES], CAUSES_MAX, "causes")
+    column_checks.integers(columns[MATCHED], MATCHED_NONE, MATCHED_CONFLICT, "matched")
+    column_checks.integers(present(columns[SINCE]), 0, checks.WALL_MS_MAX, "since")
     return cast("list[Tombstone]", _rows_sharing_origins(columns, ORIGIN))
 
 
@@ -271,25 +266,25 @@ def _listed(row: object) -> Listed:
     )
 
 
-def _check_common_fields(row: tuple[object, ...]) -> None:
+def _check_common_fields(columns: Columns) -> None:
     """Check the fields that stays and tombstones have in common."""
-    checks.integer(row[SEQ], 1, SEQ_MAX, "seq")
-    checks.replica_id(row[ORIGIN])
-    checks.integer(row[TIME], 0, checks.TIME_MAX, "time")
-    checks.plate(row[PLATE])
-    checks.integer(row[GATE], 0, GATES_MAX, "gate")
+    column_checks.integers(columns[SEQ], 1, SEQ_MAX, "seq")
+    column_checks.replica_ids(columns[ORIGIN])
+    column_checks.integers(columns[TIME], 0, checks.TIME_MAX, "time")
+    column_checks.plates(columns[PLATE])
+    column_checks.integers(columns[GATE], 0, GATES_MAX, "gate")
 
 
 def _effects(columns: Columns) -> list[RequestEffect]:
-    for time, verb, plate, origin, seq, gate, matched, since in zip(*columns, strict=True):
-        checks.integer(time, 0, checks.TIME_MAX, "time")
-        checks.integer(verb, 0, VERB_MAX, "verb")
-        checks.text(plate, "plate", PLATE_LENGTH_MAX)
-        checks.replica_id(origin)
-        checks.integer(seq, 1, SEQ_MAX, "seq")
-        checks.integer(gate, 0, GATES_MAX, "gate")
-        checks.integer(matched, MATCHED_NONE, MATCHED_CONFLICT, "matched")
-        checks.optional_integer(since, 0, checks.WALL_MS_MAX, "since")
+    time, verb, plate, origin, seq, gate, matched, since = columns
+    column_checks.integers(time, 0, checks.TIME_MAX, "time")
+    column_checks.integers(verb, 0, VERB_MAX, "verb")
+    column_checks.texts(plate, "plate", PLATE_LENGTH_MAX)
+    column_checks.replica_ids(origin)
+    column_checks.integers(seq, 1, SEQ_MAX, "seq")
+    column_checks.integers(gate, 0, GATES_MAX, "gate")
+    column_checks.integers(matched, MATCHED_NONE, MATCHED_CONFLICT, "matched")
+    column_checks.integers(present(since), 0, checks.WALL_MS_MAX, "since")
     return cast("list[RequestEffect]", _rows_sharing_origins(columns, EFFECT_ORIGIN))
 
 
