@@ -32,7 +32,6 @@ from pathlib import Path
 from typing import Any, Final, TypeAlias
 
 from parkingd.control.deadlines import POLL_MS, DeadlineTracker, has_waited
-from parkingd.control.import_pace import ImportPace
 from parkingd.control.list_zones import WithZone, with_zone_rules
 from parkingd.control.listener import Client, Listener
 from parkingd.errors import ConfigError, UsageError, WireError
@@ -47,10 +46,8 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import (
     Command,
     Direct,
-    ImportRows,
-    ListPlates,
 )
-from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, ImportResult, Outcome
+from parkingd.protocol.api.outcomes import TOO_LATE, ErrorCode, Failure, Outcome
 from parkingd.system.clock import boot_ms, wall_ms
 from parkingd.system.request_errors import fail_request
 from parkingd.system.time_zones import used_zone
@@ -124,22 +121,17 @@ class ControlServer:
         node: str,
         on_taken: Callable[[], None] = lambda: None,
         on_abandoned: Callable[[set[int]], None] = lambda _handles: None,
-        has_barriers: Callable[[], bool] = lambda: False,
     ) -> None:
         """``on_command(handle, command, until_ms, arrived_ms)`` and ``on_direct(handle, verb)``
         may reply before they return; the times are those of `Node.submit`. ``on_taken`` is called
         after each turn's requests, and ``on_abandoned`` with the unanswered requests of a client
-        that has disconnected. ``node`` is the node name in every reply. ``has_barriers``: see
-        `import_pace`."""
+        that has disconnected. ``node`` is the node name in every reply."""
         self.loop = loop
         self._on_command = on_command
         self._on_direct = on_direct
         self._on_taken = on_taken
         self._on_abandoned = on_abandoned
         self.node = node
-        self._imports = ImportPace(has_barriers)
-        self._held: deque[_Page] = deque()
-        """The replies that wait for `_imports`."""
         self._in_flight: dict[int, _InFlight] = {}
         self._queues: dict[Client, _Queue] = {}
         self._pages = 0
@@ -210,21 +202,9 @@ class ControlServer:
                     kind, body = to_wire(fail_request(ENTRANCE, error))
                     last = True
                     self._in_flight.pop(handle, None)
-                page = (request, kind, body, last)
-                if type(outcome) is ImportResult and (wait_s := self._imports.delay_s()):
-                    self._held.append(page)
-                    self.loop.call_later(wait_s, self._release)
-                else:
-                    batch.setdefault(client, []).append(page)
+                batch.setdefault(client, []).append((request, kind, body, last))
         for client, pages in batch.items():
             self._answer(client, pages)
-
-    def _release(self) -> None:
-        """Send the oldest held reply, unless `close` has done that."""
-        if self._held:
-            page = self._held.popleft()
-            (client, _, _), _, _, _ = page
-            self._answer(client, [page])
 
     def reply_document(
         self, handle: int, kind: str, body: Mapping[str, Any], last: bool = True
@@ -280,8 +260,6 @@ class ControlServer:
         """Flush replies for at most ``linger_ms``, then close and remove the socket."""
         if self._listener.is_closed:
             return
-        while self._held:
-            self._release()
         self.loop.remove_reader(self._fd)
         if self._next_poll is not None:
             self._next_poll.cancel()
@@ -360,11 +338,7 @@ class ControlServer:
                 # A late reading is recorded, and its client may still read the reply.
                 kept_ms = until_ms if until_ms > now_ms else now_ms + request.deadline_ms
                 handle = self._admit((client, id_, kept_ms))
-                if isinstance(command, (ImportRows, ListPlates)):
-                    with self._imports.measuring():
-                        self._on_command(handle, command, until_ms, arrived_ms)
-                else:
-                    self._on_command(handle, command, until_ms, arrived_ms)
+                self._on_command(handle, command, until_ms, arrived_ms)
             elif until_ms > now_ms:
                 self._on_direct(self._admit((client, id_, until_ms)), command)
             else:

@@ -22,6 +22,7 @@ from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.messages import Delta, Message, Sender
 from parkingd.storage.current_store import BATCH_DELAY_S, CurrentStore
 from parkingd.system.clock import read_now
+from parkingd.system.pace import REST_S_MAX, Pace
 from parkingd.system.sdnotify import ServiceManager
 from parkingd.system.time_zones import use_zone
 from parkingd.web.ops.tally import Tally
@@ -47,6 +48,10 @@ class NodeDriver:
         """The timer that ends the batching of events from other nodes."""
         self._timer: asyncio.TimerHandle | None = None
         self._timer_due_ms = 0
+        self._pace = Pace()
+        self._rest_until_ms = 0
+        self._step_seq: int | None = None
+        """The last event of a step of background work that has not ended yet."""
 
     def start(
         self,
@@ -109,6 +114,7 @@ class NodeDriver:
             self._batch_timer = None
         if self._shutdown.is_requested or not self._shutdown.is_serving:
             return  # Even a failed start accepts clients until its sockets are closed.
+        self._end_step_if_durable()
         self._access.update(self.node.access)
         use_zone(self.node.state.metadata.time_zone)
         self._devices.poll(self.node.state.metadata)
@@ -131,7 +137,7 @@ class NodeDriver:
         self._store.flush()
 
     def _set_timer(self) -> None:
-        due_ms = self.node.next_deadline()
+        due_ms = self.node.next_deadline(self._rest_until_ms)
         if self._timer is not None:
             if self._timer_due_ms <= due_ms:
                 return  # Early is harmless. A timer reset every time would starve in a busy loop.
@@ -150,5 +156,28 @@ class NodeDriver:
             self._tally.count_tick(now.mono_ms - self._timer_due_ms, self.node.members)
         if self._manager.tick(now.mono_ms):
             self.node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms + 1_000, now)
+        background = self.node.background
+        if background.is_pending(now) and (
+            now.mono_ms >= self._rest_until_ms or background.is_awaited(now)
+        ):
+            self._begin_step()
         self.pump()
         self._control.poll()
+
+    def _begin_step(self) -> None:
+        """Let the node do one step of background work: see `system.pace`. The step ends when its
+        events are on the disk. So the rest also covers what the step costs the other nodes."""
+        self._pace.begin_step()
+        while self._pace.has_time and self.node.background.is_pending(now := read_now()):
+            self.node.work(now)
+        self._step_seq = self.node.own_seq
+        self._rest_for(REST_S_MAX)
+
+    def _end_step_if_durable(self) -> None:
+        if self._step_seq is not None and self.node.durable_seq >= self._step_seq:
+            self._step_seq = None
+            self._pace.end_step()
+            self._rest_for(self._pace.wait_s)
+
+    def _rest_for(self, rest_s: float) -> None:
+        self._rest_until_ms = read_now().mono_ms + round(1000 * rest_s)

@@ -17,6 +17,7 @@ from typing import Final
 from parkingd.config import Config
 from parkingd.config.camera_checks import brokerless_faults, camera_faults
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
+from parkingd.core.time.ids import Now
 from parkingd.daemon.assembly import advertised_at
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
@@ -32,8 +33,9 @@ from parkingd.protocol.api.facts import (
     OwnAddressChanged,
 )
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
+from parkingd.protocol.members import GONE
 from parkingd.protocol.wire.messages import Address
-from parkingd.storage.backup.daily_backups import DailyBackups
+from parkingd.storage.backup.daily_backups import DailyBackups, Turn
 from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.clock import is_clock_set, read_now
 from parkingd.system.descriptors import are_descriptors_scarce
@@ -161,7 +163,10 @@ class MachineMonitor:
     def _check_backups(self, node: Node) -> None:
         if self.backups is not None:
             lot = None if node.lot is None else node.lot.hex()
-            warnings = self.backups.poll(read_now(), lot, is_whole=node.has_whole_record)
+            now = read_now()
+            warnings = self.backups.poll(
+                now, lot, _backup_turn(node, now), is_whole=node.has_whole_record
+            )
             self._report(BACKUP_WARNINGS, warnings)
 
     def _report(self, kinds: tuple[WarningKind, ...], warnings: tuple[NodeWarning, ...]) -> None:
@@ -176,6 +181,12 @@ class MachineMonitor:
             values = {"addresses": self.network.addresses, "before": before.addresses}
             _log.warning("addresses_changed", extra={"values": values})
             self._observe(OwnAddressChanged(self.advertised))
+
+
+def _backup_turn(node: Node, now: Now) -> Turn:
+    others = [it.name for it in node.members if it.state not in GONE]
+    place = sum(name < node.settings.name for name in others)
+    return Turn(place, len(others) + 1, node.cluster_time_ms(now))
 
 
 def _daily_backups(config: Config, copy_database: Callable[[Path], None]) -> DailyBackups | None:

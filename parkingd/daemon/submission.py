@@ -74,7 +74,6 @@ class Submitter:
             on_direct,
             on_taken=self._on_taken,
             on_abandoned=self._on_abandoned,
-            has_barriers=lambda: self._node.has_barriers,
             node=config.name,
         )
 

@@ -45,6 +45,7 @@ from parkingd.core.lot.registers import SHARE
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
+from parkingd.node.background import BackgroundWork
 from parkingd.node.schedule import Schedule
 from parkingd.node.wiring import wire
 from parkingd.protocol.api.commands import (
@@ -237,6 +238,8 @@ class Node:
         self.office = parts.office
         """The queries of `office` and `search`, which the daemon completes from the journal."""
         self._late_requests = LateRequests()
+        self.background = BackgroundWork(parts, self._readiness)
+        """Read only: `work` does the work."""
         self._schedule = Schedule(parts, now)
         self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
 
@@ -305,10 +308,9 @@ class Node:
         """The number of refused messages since the start, by kind of device, name and cause."""
         return self._device_contacts.refusals
 
-    @property
-    def has_barriers(self) -> bool:
-        """Whether some gate has a barrier."""
-        return self._lanes.relays.is_any
+    def cluster_time_ms(self, now: Now) -> int:
+        """The wall time on which the members agree."""
+        return self._shared.clock.cluster_time_ms(now)
 
     @property
     def barrier_counts(self) -> tuple[Mapping[tuple[int, str], int], Mapping[int, int]]:
@@ -839,13 +841,19 @@ class Node:
         if now.mono_ms >= self._next_housekeeping_ms:
             self._next_housekeeping_ms = now.mono_ms + HOUSEKEEPING_MS
             self._housekeep(now)
-        self._catch_up_count(now)
+        self.background.do_unit(now)
         if self._dispatcher.pages:
             self._dispatcher.send_pages()
         self._access.revocations.tick(now)
         if self._checksum_polls.pending:
             self._checksum_polls.tick(now)
         self._replica_queries.tick(now)
+
+    def work(self, now: Now) -> None:
+        """Do one more unit of the pending `background` work."""
+        self._begin(now)
+        self._schedule.wake()
+        self.background.do_unit(now)
 
     def _deadlines_ms(self) -> Iterator[int]:
         yield from (deadline_ms for _, _, deadline_ms in self._dispatcher.waiting)
@@ -882,11 +890,6 @@ class Node:
         self._gate_admission.should_retry |= self._gates.has_changed
         self._gates.has_changed = False
         self._gate_admission.query_owners(now)
-
-    def _catch_up_count(self, now: Now) -> None:
-        if self.state.is_count_behind and not self._snapshots.is_joining:
-            self.state.catch_up_count(self._shared.clock.cluster_time_ms(now))
-            self._shared.journal.recount(now)
 
     def _housekeep(self, now: Now) -> None:
         if not self._snapshots.is_joining:
@@ -973,9 +976,16 @@ class Node:
         """Whether a reply is waiting for a commit."""
         return self._shared.replies.is_any_held
 
-    def next_deadline(self) -> int:
-        """When `tick` is due, in monotonic milliseconds. A time in the past means at once."""
-        return self._schedule.next_deadline(self._now.mono_ms)
+    def next_deadline(self, rest_ms: int = 0) -> int:
+        """When `tick` is due, in monotonic milliseconds. A time in the past means at once.
+        ``rest_ms``: until this time, only awaited `background` work is due."""
+        now = self._now
+        due_ms = self._schedule.next_deadline(now.mono_ms)
+        if self.background.is_awaited(now):
+            return now.mono_ms
+        if self.background.is_pending(now):
+            return min(due_ms, max(now.mono_ms, rest_ms))
+        return due_ms
 
     def take_effects(self) -> Effects:
         """The effects accumulated since the last call, in execution order."""

@@ -68,11 +68,6 @@ class Schedule:
 
     def next_deadline(self, now_ms: int) -> int:
         """The earliest deadline of all parts."""
-        if (
-            self._parts.shared.replica.state.is_count_behind
-            and not self._parts.snapshots.is_joining
-        ):
-            return now_ms
         if not self._is_due_known:
             self._due_ms = self._earliest(now_ms)
             self._is_due_known = True

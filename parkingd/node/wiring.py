@@ -276,6 +276,7 @@ def _wire_requests(parts: Parts, readiness: Readiness, now: Now) -> None:
         snapshots=parts.snapshots,
         may_mint=readiness.may_mint,
         has_cameras=parts.device_overview.has_cameras,
+        has_barriers=lambda: parts.lanes.relays.is_any,
         may_know_requests=readiness.may_know_requests,
         may_lack_events=readiness.may_lack_events,
     )

@@ -1,7 +1,7 @@
 """Schedules the background work of the writer thread: scrubbing, the periodic integrity check, and
 the files that were set aside.
 
-All run in steps of a few milliseconds between commits.
+All run in small units between commits. The store paces them: see `system.pace`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,6 @@ SCRUB_DELAY_S_MAX: Final = 30.0
 CHECK_PAUSE_S_MIN: Final = 30.0
 CHECK_PAUSE_FACTOR: Final = 1_000
 """The pause after a check is this many times the CPU time that the check took."""
-CHECK_STEP_PAUSE_S: Final = 0.02
 
 FILES_POLL_S: Final = 2.0
 """The interval at which a warning about a file that was set aside is checked for its end."""
@@ -164,8 +163,7 @@ class Maintenance:
         began_s = time.thread_time()
         is_done = next(self._check, True)
         self._check_cpu_s += time.thread_time() - began_s
-        pause_s = CHECK_STEP_PAUSE_S
         if is_done:
             self._check = None
             pause_s = max(CHECK_PAUSE_S_MIN, CHECK_PAUSE_FACTOR * self._check_cpu_s)
-        self._check_due_s = time.monotonic() + pause_s
+            self._check_due_s = time.monotonic() + pause_s

@@ -55,10 +55,9 @@ from parkingd.protocol.values.past import (
     ReadPast,
     TakePage,
 )
-from parkingd.storage.backup.backup import Backups, OnBackup, damaged
+from parkingd.storage.backup.backup import BackupJob, Backups, OnBackup, damaged
 from parkingd.storage.damage.rebuild import build_from_memory
 from parkingd.storage.damage.replica_ids import open_latest, renew, unusable
-from parkingd.storage.disk.background_pace import BackgroundPace, is_long
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.disk.failures import PROGRAMMING_ERRORS, is_damage
 from parkingd.storage.disk.files import replace_damaged
@@ -69,6 +68,7 @@ from parkingd.storage.history.history import History
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.maintenance import Maintenance
 from parkingd.storage.state.database import Database
+from parkingd.system.pace import Pace
 from parkingd.system.request_errors import fail_request
 
 GROUP_MAX: Final = 64
@@ -81,8 +81,8 @@ RETRY_S: Final = 1.0
 QUICK_S: Final = 1.0
 """A disk that hung has recovered when a commit takes no longer than this."""
 
-WORK_S_MAX: Final = 0.025
-"""Work on the history commits after this time, and as soon as a batch waits."""
+LONG_JOB_S: Final = 0.25
+"""A job is long after this much processor time. A page of copied lines takes less."""
 
 _T = TypeVar("_T")
 
@@ -90,12 +90,6 @@ OnFact: TypeAlias = Callable[[Fact], None]
 OnCounts: TypeAlias = Callable[[Counts | StorageError], None]
 OnPast: TypeAlias = Callable[[PastAnswer | StorageError], None]
 OnLines: TypeAlias = Callable[[LineSlice | StorageError], None]
-
-
-@dataclass(frozen=True, slots=True)
-class _Backup:
-    path: Path
-    on_done: OnBackup
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +121,7 @@ class _Damage:
     reason: str
 
 
-_Job: TypeAlias = _Backup | _Read | _Work[Any] | _Damage
+_Job: TypeAlias = BackupJob | _Read | _Work[Any] | _Damage
 """Work that the writer thread does between two commits."""
 
 
@@ -148,7 +142,8 @@ class SqliteStore:
         self._jobs: deque[_Job] = deque()
         self._ended = False
         self._is_expiring = False
-        self._pace = BackgroundPace()
+        self._is_backing_up = False
+        self._pace = Pace()
         self._maintenance = Maintenance(on_fact)
         self._backups = Backups(lambda source, reason: self._queue.put(_Damage(source, reason)))
         self._damage: str | None = None
@@ -204,13 +199,14 @@ class SqliteStore:
                 self._reported_slow_ms = slow_ms
                 self._on_fact(StorageSlow(slow_ms))
 
-    def backup(self, path: Path, on_done: OnBackup) -> None:
+    def backup(self, path: Path, on_done: OnBackup, *, is_awaited: bool = True) -> None:
         """Copy the database, with all that was submitted before, to a new file of mode 0600.
 
         Commits go on meanwhile. ``on_done`` is called from another thread, with None or the
         error. A database that is restored from the copy takes a new replica id.
+        ``is_awaited``: see `system.pace`.
         """
-        self._queue.put(_Backup(path, on_done))
+        self._queue.put(BackupJob(path, on_done, is_awaited))
 
     def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
         """Read lines of the journal, with those that were submitted before.
@@ -248,12 +244,9 @@ class SqliteStore:
         """The writer thread."""
         try:
             while not self._ended:
-                self._take(wait=self._due_job() is None)
+                self._take(self._wait_s())
                 self._commit_taken()
-                if (place := self._due_job()) is not None:
-                    job = self._jobs[place]
-                    del self._jobs[place]
-                    self._run_job(job)
+                if self._run_due_job():
                     # A backup that filled the disk has ended: retry the commits that failed.
                     self._commit_taken()
                 if self._ended or self._is_mid_write:
@@ -269,19 +262,19 @@ class SqliteStore:
             self._backups.wait()
             self._database.close()
             for job in self._jobs:
-                if isinstance(job, _Backup):
+                if isinstance(job, BackupJob):
                     job.on_done(StorageError("the daemon stopped before the backup was made"))
 
-    def _take(self, *, wait: bool) -> None:
-        """Dequeue up to `GROUP_MAX` batches and jobs."""
+    def _take(self, wait_s: float = 0.0) -> None:
+        """Dequeue up to `GROUP_MAX` batches and jobs. Waits at most ``wait_s`` for the first."""
         for _ in range(GROUP_MAX):
-            if not wait and self._queue.empty():
+            if not wait_s and self._queue.empty():
                 return
             try:
-                item = self._queue.get(wait, self._wait_s() if wait else None)
+                item = self._queue.get(timeout=wait_s)
             except Empty:
                 return
-            wait = False
+            wait_s = 0.0
             match item:
                 case Persist():
                     self._taken.append(item)
@@ -298,32 +291,49 @@ class SqliteStore:
 
     def _pause_s(self, job: _Job) -> float:
         """How long this job must still wait."""
-        if isinstance(job, _Work) and job.is_background:
-            return self._pace.wait_s(job.cpu_s, time.monotonic())
-        return 0.0
+        if isinstance(job, BackupJob) and self._is_backing_up:
+            return RETRY_S
+        return self._pace.wait_s if isinstance(job, _Work) and job.is_background else 0.0
 
-    def _due_job(self) -> int | None:
-        """The place of the first job that may run now."""
-        for place, job in enumerate(self._jobs):
-            if not self._pause_s(job):
-                return None if self._is_mid_write else place
-        return None
+    def _run_due_job(self) -> bool:
+        """Run the first job that may run now. Returns whether there was one."""
+        if not self._is_mid_write:
+            for place, job in enumerate(self._jobs):
+                if not self._pause_s(job):
+                    del self._jobs[place]
+                    self._run_job(job)
+                    return True
+        return False
 
     def _wait_s(self) -> float:
         """How long the thread may wait for the queue."""
-        if self._is_mid_write:
-            return RETRY_S
-        wait_s = RETRY_S if self._failing else self._maintenance.wait_s
-        return min([wait_s, *map(self._pause_s, self._jobs)])
+        may_maintain = not (self._failing or self._is_mid_write)
+        return self._until_job_s(self._maintenance_wait_s if may_maintain else RETRY_S)
+
+    def _until_job_s(self, wait_s: float) -> float:
+        """The time until the next job may run, or ``wait_s`` if that is shorter."""
+        return wait_s if self._is_mid_write else min([wait_s, *map(self._pause_s, self._jobs)])
+
+    @property
+    def _maintenance_wait_s(self) -> float:
+        return max(self._maintenance.wait_s, self._pace.wait_s)
+
+    def _may_step_go_on(self) -> bool:
+        """Whether a step of work has time left, and no batch or job waits for its end."""
+        return self._queue.empty() and self._pace.has_time
 
     def _maintain(self) -> None:
-        if self._maintenance.wait_s == 0:
+        if self._maintenance_wait_s == 0:
             self._latency.begin()
+            self._pace.begin_step()
             try:
                 self._database.discard_draft()
                 self._maintenance.step(self._database)
+                while self._maintenance.wait_s == 0 and self._may_step_go_on():
+                    self._maintenance.step(self._database)
             except sqlite3.Error as error:
                 self._on_error(error)
+            self._pace.end_step()
             self._latency.end()
 
     def _commit_taken(self) -> None:
@@ -335,7 +345,7 @@ class SqliteStore:
             if self._closing.wait(RETRY_S):
                 self._ended = True
                 return
-            self._take(wait=False)
+            self._take()
             while self._jobs:
                 self._run_job(self._jobs.popleft())
 
@@ -444,7 +454,6 @@ class SqliteStore:
         """Report that the applied batches are on the disk, and schedule the work that follows from
         them."""
         for batch in self._taken[: self._applied]:
-            self._pace.on_lines(len(batch.journal), time.monotonic())
             if batch.journal_erased or batch.needs_scrub:
                 self._maintenance.request_scrub(is_new_erasure=bool(batch.journal_erased))
         newest = self._taken[self._applied - 1]
@@ -495,7 +504,7 @@ class SqliteStore:
     def _run_job(self, job: _Job) -> None:
         self._latency.begin()
         match job:
-            case _Backup():
+            case BackupJob():
                 self._back_up(job)
             case _Read(query=query, on_done=on_done):
                 on_done(self._read(query))
@@ -521,9 +530,8 @@ class SqliteStore:
             job.on_done(StorageError(f"cannot {job.what}: the disk of this node is failing"))
             return
         database = self._database
-        now_s = time.monotonic()
         began_cpu_s = time.thread_time()
-        until_s = now_s if job.is_background and self._pace.is_burst(now_s) else now_s + WORK_S_MAX
+        self._pace.begin_step()
         results: list[_T | StorageError] = []
         try:
             if job.begun is None or job.begun[0] is not database.history:
@@ -532,7 +540,7 @@ class SqliteStore:
             database.begin_work()
             try:
                 next(steps)
-                while self._queue.empty() and time.monotonic() < until_s:
+                while self._may_step_go_on():
                     next(steps)
             except StopIteration as end:
                 results.append(end.value)
@@ -542,31 +550,35 @@ class SqliteStore:
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._on_error(error)
             results = [_failed_query(job.what, error)]
+        self._pace.end_step(is_awaited=not job.is_background)
         if results:
             job.on_done(results[0])
-        elif is_long(job.cpu_s):  # Long jobs that took turns would each count the same lines.
+        elif job.cpu_s >= LONG_JOB_S:  # Long jobs that took turns would each count the same lines.
             self._jobs.appendleft(job)
         else:
             self._jobs.append(job)
         if job.is_background:
-            cpu_s = time.thread_time() - began_cpu_s
-            self._pace.on_work(cpu_s, job.cpu_s, time.monotonic())
-            job.cpu_s += cpu_s
+            job.cpu_s += time.thread_time() - began_cpu_s
 
-    def _back_up(self, backup: _Backup) -> None:
-        if self._damage is None:
-            self._backups.make(self._database, backup.path, self._between_steps, backup.on_done)
-        else:
-            backup.on_done(damaged(self._damage))
+    def _back_up(self, job: BackupJob) -> None:
+        if self._damage is not None:
+            job.on_done(damaged(self._damage))
+            return
+        self._is_backing_up = True
+        self._backups.make(self._database, job, self._serve_during_backup)
+        self._is_backing_up = False
 
-    def _between_steps(self) -> None:
-        """Commit queued batches during a backup. A disk error or a stop aborts the backup."""
-        self._take(wait=False)
+    def _serve_during_backup(self, wait_s: float) -> None:
+        """Commit the queued batches and run a due job. Waits at most ``wait_s`` for either. Raises
+        StorageError after a disk error or a stop, which aborts the backup."""
+        self._latency.end()
+        self._take(self._until_job_s(wait_s))
         if not self._try_commit():
             raise StorageError(
                 "the disk of this node is failing or full: no backup was made",
                 hint="free some space there, or ask another node",
             )
+        self._run_due_job()
         if self._damage is not None:
             raise damaged(self._damage)
         if self._ended:

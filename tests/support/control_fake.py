@@ -386,7 +386,6 @@ class RunningServer:
         self.times: list[tuple[int, int | None]] = []
         """For each command, the time left until its deadline, and its time of arrival."""
         self.abandoned: list[int] = []
-        self.has_barriers = False
         self._bound = threading.Event()
         self._thread = threading.Thread(target=self._run)
         self._lock = ControlLock.acquire(path)
@@ -402,7 +401,6 @@ class RunningServer:
             self._on_direct,
             node="gary",
             on_abandoned=self.abandoned.extend,
-            has_barriers=lambda: self.has_barriers,
         )
         self.server.start_polling()
         self._bound.set()

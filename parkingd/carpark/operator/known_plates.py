@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from typing import Final
 
 from parkingd.carpark.operator.list_warnings import EXPIRED, naming
@@ -87,13 +87,27 @@ class KnownPlates:
             case ListPlate():
                 return self._put_one(write, command, now_ms)
             case ListPlates(rows=rows):
-                return self._put_all(write, rows)
+                write.put(rows)
+                return _import_result(write, rows)
             case MoveTicket():
                 return self._move(write, command, now_ms)
             case UnlistPlate():
                 return self._remove(write, command, now_ms)
             case UnlistExpired():
                 return self._remove_expired(write, command, now_ms)
+
+    def put_in_parts(
+        self, rows: tuple[ListRow, ...], part_plates: int, now: Now
+    ) -> Generator[None, Now, ImportResult]:
+        """Store the rows of an import, this many plates at a time. Yields before each part, and
+        must be sent the current time."""
+        write = ListWrite(self._shared, self._shared.event_time_ms(now))
+        keys = write.group(rows)
+        for start in range(0, max(1, len(keys)), part_plates):
+            write.resume(self._shared.event_time_ms((yield)))
+            for key in keys[start : start + part_plates]:
+                write.put_plate(key)
+        return _import_result(write, rows)
 
     def _put_one(self, write: ListWrite, command: ListPlate, now_ms: int) -> Change | Failure:
         row = command.row
@@ -134,34 +148,6 @@ class KnownPlates:
         if len(periods) > 1:
             what += f"; the plate has {len(periods)} periods, and is {write.in_words(periods)}"
         return Change((), tuple(write.created), tuple(warnings), what)
-
-    def _put_all(self, write: ListWrite, rows: tuple[ListRow, ...]) -> ImportResult:
-        write.put(rows)
-        unchanged = sorted(write.unchanged)
-        failed = [RowFailure(line, reason) for line, reason in sorted(write.failed)]
-        accepted = len(rows) - len(unchanged) - len(failed)
-        zones = sorted({zone_name(row.terms.zone) for row in rows if row.terms.is_weekly})
-        warnings: list[str] = []
-        if zones:
-            text = f"days and hours are in the time zone {', '.join(zones)}"
-            warnings.append(Coded(text, "schedule_zone"))
-        warnings += write.warnings()
-        if expired := ", ".join(write.expired):
-            warnings.append(naming(EXPIRED, expired))
-        permit_by_plate = {row.plate: row.terms.permit for row in rows}
-        permits = Counter(permit for permit in permit_by_plate.values() if permit)
-        for permit, count in permits.most_common(1):
-            if count > PERMIT_PLATES_USUAL_MAX:
-                warnings.append(
-                    Coded(
-                        f"{count} plates share the permit {permit}, for one car at a time",
-                        "permit_shared",
-                        count=count,
-                        permit=permit,
-                    )
-                )
-        skipped = (SkippedRows("the entry is unchanged", tuple(unchanged)),) if unchanged else ()
-        return ImportResult(accepted, len(unchanged), tuple(failed), tuple(warnings), skipped)
 
     def _move(self, write: ListWrite, command: MoveTicket, now_ms: int) -> Change | Failure:
         state = self._shared.replica.state
@@ -262,6 +248,35 @@ class KnownPlates:
         name = self._shared.replica.state.metadata.name_of(origin)
         access = "deny" if is_denied(entry) else "allow"
         return (plate, access, until, group, reason, name, physical_ms(time))
+
+
+def _import_result(write: ListWrite, rows: tuple[ListRow, ...]) -> ImportResult:
+    """The response to an import whose rows this write has stored."""
+    unchanged = sorted(write.unchanged)
+    failed = [RowFailure(line, reason) for line, reason in sorted(write.failed)]
+    accepted = len(rows) - len(unchanged) - len(failed)
+    zones = sorted({zone_name(row.terms.zone) for row in rows if row.terms.is_weekly})
+    warnings: list[str] = []
+    if zones:
+        text = f"days and hours are in the time zone {', '.join(zones)}"
+        warnings.append(Coded(text, "schedule_zone"))
+    warnings += write.warnings()
+    if expired := ", ".join(write.expired):
+        warnings.append(naming(EXPIRED, expired))
+    permit_by_plate = {row.plate: row.terms.permit for row in rows}
+    permits = Counter(permit for permit in permit_by_plate.values() if permit)
+    for permit, count in permits.most_common(1):
+        if count > PERMIT_PLATES_USUAL_MAX:
+            warnings.append(
+                Coded(
+                    f"{count} plates share the permit {permit}, for one car at a time",
+                    "permit_shared",
+                    count=count,
+                    permit=permit,
+                )
+            )
+    skipped = (SkippedRows("the entry is unchanged", tuple(unchanged)),) if unchanged else ()
+    return ImportResult(accepted, len(unchanged), tuple(failed), tuple(warnings), skipped)
 
 
 def _describe_period(period: Ticket) -> str:

@@ -64,8 +64,7 @@ class ListWrite:
     def __init__(self, shared: NodeContext, now_ms: int) -> None:
         self._replica = shared.replica
         self._plates = shared.replica.state.plate_list
-        self._now_ms = now_ms
-        self._room = LISTED_MAX - self._plates.key_count - len(shared.replica.drafts or ())
+        self.resume(now_ms)
         self._rows: defaultdict[str, list[ListRow]] = defaultdict(list)
         self._named: defaultdict[str, dict[str, None]] = defaultdict(dict)
         """The start of a warning -> the plates that follow it."""
@@ -80,6 +79,11 @@ class ListWrite:
         self.periods: list[Ticket] = []
         """The periods of the plate that was written last."""
 
+    def resume(self, now_ms: int) -> None:
+        """Adopt the current time and list, which other requests may have changed."""
+        self._now_ms = now_ms
+        self._room = LISTED_MAX - self._plates.key_count - len(self._replica.drafts or ())
+
     def put(
         self,
         rows: Sequence[ListRow],
@@ -89,18 +93,28 @@ class ListWrite:
         keeps_rest: bool = False,
     ) -> None:
         """Store these rows. For the other arguments, see `commands.ListPlate`."""
+        for key in self.group(rows):
+            self.put_plate(key, period_ms, replaces_all=replaces_all, keeps_rest=keeps_rest)
+
+    def group(self, rows: Sequence[ListRow]) -> list[str]:
+        """Group the rows by plate for `put_plate`, and return the keys."""
         for row in rows:
             key = normalise_plate(row.plate)
             if key is None or key in UNREAD_WORDS:
                 self.failed.append((row.line, NOT_A_PLATE))
             else:
                 self._rows[key].append(row)
-        for key in self._rows:
-            self._put_plate(key, period_ms, replaces_all=replaces_all, keeps_rest=keeps_rest)
+        return list(self._rows)
 
-    def _put_plate(
-        self, key: str, period_ms: int | None, *, replaces_all: bool, keeps_rest: bool
+    def put_plate(
+        self,
+        key: str,
+        period_ms: int | None = None,
+        *,
+        replaces_all: bool = False,
+        keeps_rest: bool = False,
     ) -> None:
+        """Store the rows of one key that `group` has returned."""
         apply = (
             tickets.inserted if keeps_rest else partial(tickets.written, replaces_all=replaces_all)
         )
@@ -197,11 +211,18 @@ class ListWrite:
         if not before:
             self._room -= 1
             if self._room < 0:
-                if not self._dispensable:
+                if (key := self._next_dispensable()) is None:
                     return LIST_FULL
-                key = self._dispensable.pop()
                 self.discard(key)
                 self._named[GAVE_WAY][key] = None
+        return None
+
+    def _next_dispensable(self) -> str | None:
+        """Take the next of `_dispensable` that no other request has renewed or removed since."""
+        while self._dispensable:
+            periods = self._plates.tickets(key := self._dispensable.pop(), self._now_ms)
+            if periods and periods[-1].end <= self._now_ms:
+                return key
         return None
 
     @cached_property

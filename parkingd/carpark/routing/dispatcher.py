@@ -4,7 +4,8 @@ A request runs at once, or is queued until the node is ready for it: a write unt
 create events, a read until there is a lot, and every request while a snapshot is being joined. A
 request that is still queued at its deadline fails with `not_ready` and has no effect;
 `late_requests` has the exception. Long responses are paginated, one page per turn of the event
-loop, so that they do not delay heartbeats.
+loop, so that they do not delay heartbeats. A large batch of an import is recorded in parts
+(see `import_steps`), and later batches are queued meanwhile.
 
 The table `commands.VERBS` says which requests need a quorum.
 """
@@ -32,6 +33,14 @@ from parkingd.carpark.readings.recording import Recording
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.carpark.readings.track_batch import track_batch
 from parkingd.carpark.routing.exit_queue import ExitQueue
+from parkingd.carpark.routing.import_steps import (
+    PART_ROWS,
+    Import,
+    RunningImport,
+    combined,
+    in_parts,
+    interrupted,
+)
 from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.access_commands import AccessChange, AccessRead
@@ -106,9 +115,12 @@ class RequestDispatcher:
         may_know_requests: Callable[[], bool],
         may_lack_events: Callable[[], bool],
         has_cameras: Callable[[], bool],
+        has_barriers: Callable[[], bool],
     ) -> None:
         self._shared = shared
         self._has_cameras = has_cameras
+        self._has_barriers = has_barriers
+        self._running: RunningImport | None = None
         self._access = access
         self._recording = recording
         self._passages = passages
@@ -135,7 +147,7 @@ class RequestDispatcher:
         """Perform the request, or queue it until ``deadline_ms`` (monotonic)."""
         if self._shared.is_strong and VERB_OF_COMMAND[type(command)].needs_quorum:
             self._propose(handle, command, deadline_ms, now)
-        elif self._can_perform(command, now):
+        elif self._can_perform(command, now) and not self._would_overtake(command):
             self._perform(handle, command, deadline_ms, now)
         elif len(self.waiting) >= WAITING_MAX:
             failure = Failure(
@@ -213,16 +225,7 @@ class RequestDispatcher:
         first, rest = _split_at_duplicate(command)
 
         def decide(now: Now) -> None:
-            done = self._record(replace(first, by=command.by), now)
-            assert isinstance(done, ImportResult)
-            result = ImportResult(
-                totals.accepted + done.accepted,
-                totals.skipped + done.skipped,
-                totals.failed + done.failed,
-                tuple(dict.fromkeys(totals.warnings + done.warnings)),
-                totals.skipped_rows + done.skipped_rows,
-                totals.entered_again + done.entered_again,
-            )
+            result = combined(totals, self._record_rows(replace(first, by=command.by), now))
             if rest.rows:
                 more = replace(rest, by=command.by)
                 import_rest = partial(self._import, handle, more, result, deadline_ms, now)
@@ -240,13 +243,22 @@ class RequestDispatcher:
         waiting, self.waiting = self.waiting, []
         for handle, command, deadline_ms in waiting:
             if now.mono_ms >= deadline_ms:
-                self._shared.outbox.reply(handle, self._not_ready())
+                self._shared.outbox.reply(handle, self._not_ready(command))
             elif self._can_perform(command, now):
                 self._perform(handle, command, deadline_ms, now)
             else:
                 self.waiting.append((handle, command, deadline_ms))
 
+    def _would_overtake(self, command: Read | Write) -> bool:
+        """Whether this is a batch of an import, and an earlier batch is queued."""
+        queued = (it for _, it, _ in self.waiting)
+        return isinstance(command, Import) and any(isinstance(it, Import) for it in queued)
+
     def _can_perform(self, command: Read | Write, now: Now) -> bool:
+        is_behind_import = self._running is not None and isinstance(command, Import)
+        return not is_behind_import and self._is_ready_for(command, now)
+
+    def _is_ready_for(self, command: Read | Write, now: Now) -> bool:
         if self._snapshots.is_joining:
             return False
         replica = self._shared.replica
@@ -261,7 +273,9 @@ class RequestDispatcher:
 
     def _perform(self, handle: int, command: Read | Write, deadline_ms: int, now: Now) -> None:
         replies = self._shared.replies
-        if isinstance(command, Write):
+        if isinstance(command, Import) and self._needs_parts(command):
+            self._begin_import(handle, command, deadline_ms, now)
+        elif isinstance(command, Write):
             if isinstance(command, Reading):
                 attribution = self._shared.attributed_to(command.by)
             else:
@@ -296,8 +310,10 @@ class RequestDispatcher:
             return forget_plate(self._shared, command, now)
         if isinstance(command, Reading):
             return self._passages.perform(command, now)
+        if isinstance(command, ImportRows):
+            return self._record_rows(command, now)
         if isinstance(command, CarChange):
-            return self._record(command, now)
+            return self._recording.perform(command, now)
         if isinstance(command, AccessChange):
             return self._access.changes.perform(command, now)
         if isinstance(command, AddRecipient | RemoveRecipient):
@@ -310,13 +326,10 @@ class RequestDispatcher:
             return self._listing.perform(command, now)
         return self._decommissioning.forget(command.name, now)
 
-    def _record(self, command: CarChange, now: Now) -> Outcome:
+    def _record_rows(self, command: ImportRows, now: Now) -> ImportResult:
         outcome = self._recording.perform(command, now)
-        if (
-            isinstance(command, ImportRows)
-            and isinstance(outcome, ImportResult)
-            and outcome.accepted
-        ):
+        assert isinstance(outcome, ImportResult)
+        if outcome.accepted:
             record_import(self._shared, command.by, now)
         return outcome
 
@@ -342,14 +355,56 @@ class RequestDispatcher:
             return storage_failure(recorded=False)
         return None
 
-    def _not_ready(self) -> Failure:
+    def _not_ready(self, command: Read | Write) -> Failure:
         if self._shared.lot is None:
             why = "there is no lot yet: this node is still searching for other nodes"
         elif self._snapshots.is_receiving:
             why = "this node is still receiving a snapshot from another node"
+        elif self._running is not None and isinstance(command, Import):
+            why = "this node is still recording the earlier rows of an import"
         else:
             why = "this node is waiting for a member that knows it"
         return Failure(Code.NOT_READY, why, "see `parkingd-ctl status`; nothing was recorded")
+
+    # --- imports in parts ----------------------------------------------------------------
+
+    def _needs_parts(self, command: Import) -> bool:
+        """In the mode `strong`, a batch is decided as one etcd transaction."""
+        is_large = len(command.rows) > PART_ROWS and not self._shared.is_strong
+        return is_large and self._has_barriers() and self._refusal() is None
+
+    def _begin_import(self, handle: int, command: Import, deadline_ms: int, now: Now) -> None:
+        if isinstance(command, ImportRows):
+            parts = in_parts(command, self._record_rows)
+        else:
+            parts = self._listing.put_in_parts(command.rows, PART_ROWS, now)
+        self._running = RunningImport(handle, command, deadline_ms, parts)
+
+    def may_import(self, now: Now) -> bool:
+        """Whether `import_part` has something to do."""
+        return self._running is not None and self._is_ready_for(self._running.command, now)
+
+    def is_import_urgent(self, now: Now) -> bool:
+        """Whether the running import must not rest."""
+        running = self._running
+        if running is None or not self.may_import(now):
+            return False
+        return running.is_urgent(now.mono_ms) or self._refusal() is not None
+
+    def import_part(self, now: Now) -> None:
+        """Record the next part of the running import, and respond after the last one."""
+        running = self._running
+        if running is None or not self.may_import(now):
+            return
+        outcome: Outcome | None
+        if (refusal := self._refusal()) is not None:
+            outcome = interrupted(refusal)
+        else:
+            with self._shared.replica.acting(running.command.by):
+                outcome = running.record_part(now)
+        if outcome is not None:
+            self._running = None
+            self._shared.replies.answer(running.handle, outcome)
 
     # --- pages ---------------------------------------------------------------------------
 

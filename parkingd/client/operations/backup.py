@@ -16,6 +16,7 @@ from parkingd.core.remarks import code_of
 from parkingd.formats.documents.document_values import Document
 from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.files import NO_ROOM
+from parkingd.storage.disk.paced_writer import PacedWriter
 
 
 def save_backup(ask: Ask, path: Path) -> Document | Trouble:
@@ -28,12 +29,12 @@ def save_backup(ask: Ask, path: Path) -> Document | Trouble:
         descriptor, draft = tempfile.mkstemp(".partial", f"{path.name}.", path.parent)
         try:
             with open(descriptor, "wb") as file:
-                if isinstance(answer := write_backup(ask, file, path.parent), Trouble):
+                writer = PacedWriter(file, is_awaited=True)
+                if isinstance(answer := write_backup(ask, writer, path.parent), Trouble):
                     return answer
                 with suppress(KeyError, ValueError, OSError):  # Not sudo, or a disk without owners.
                     os.fchown(descriptor, int(os.environ["SUDO_UID"]), int(os.environ["SUDO_GID"]))
-                file.flush()
-                os.fsync(descriptor)
+                writer.sync()
             if os.path.lexists(path):
                 return _of_node(ask, exists)
             os.rename(draft, path)
@@ -58,7 +59,9 @@ def unwritten(where: str, error: OSError) -> Trouble:
     return Trouble("storage_failed", reason, "correct that, or write it elsewhere")
 
 
-def write_backup(ask: Ask, out: IO[bytes], folder: Path | None = None) -> Document | Trouble:
+def write_backup(
+    ask: Ask, out: IO[bytes] | PacedWriter, folder: Path | None = None
+) -> Document | Trouble:
     """Fetch a backup in parts, and write it to ``out``. Raises OSError. A daemon that cannot send
     parts writes a temporary file instead, for which it may use ``folder``."""
     part = ask("backup", {})
@@ -87,7 +90,9 @@ def _lacks_room(why: Trouble) -> bool:
     return code_of(why.reason) == NO_ROOM or why.hint.startswith("free some space, or give a file")
 
 
-def _through_file(ask: Ask, out: IO[bytes], parent: Path | None) -> Document | Trouble:
+def _through_file(
+    ask: Ask, out: IO[bytes] | PacedWriter, parent: Path | None
+) -> Document | Trouble:
     """Let the daemon write the backup into a new folder in ``parent``, and copy it to ``out``. A
     daemon in a sandbox may not see that folder. It then fails, and leaves no copy behind."""
     with tempfile.TemporaryDirectory(prefix="backup-", dir=parent) as folder:

@@ -101,8 +101,9 @@ VERB_REREAD: Final = 7
 """The request was a repeated reading of something that had just been recorded."""
 
 
-FORGOTTEN_MAX: Final = 10_000
-"""The number of requests that one call of `forget_requests` expires, to keep that call short."""
+FORGOTTEN_MAX: Final = 250
+"""The number of requests that one call of `forget_requests` expires, beyond those that have just
+arrived. Each id is on another page of the database, so this many fill one step of writing."""
 
 FUTURE_MOVED_MAX: Final = 100
 """The number of future-dated requests that one call of `forget_requests` moves to the back."""
@@ -419,10 +420,10 @@ class Stays(StayTable):
         self.requests.update((requests[it], effects[it]) for it in places)
 
     def forget_requests(
-        self, before: HybridTime, latest: HybridTime = HYBRID_MAX, spared: int = 0
+        self, before: HybridTime, latest: HybridTime = HYBRID_MAX, spared: int = 0, arrived: int = 0
     ) -> None:
-        """Expire requests older than ``before`` from the front, at most `FORGOTTEN_MAX` per call,
-        except the last ``spared`` ones.
+        """Expire requests older than ``before`` from the front, except the last ``spared`` ones.
+        One call expires at most `FORGOTTEN_MAX` more than have ``arrived`` since the last call.
 
         A request later than ``latest``, the current time, was dated by a wrong clock. It moves to
         the back, so that it does not delay the expiry of the others.
@@ -430,7 +431,7 @@ class Stays(StayTable):
         requests = self.requests
         ahead: list[bytes] = []
         old: list[bytes] = []
-        count = min(FORGOTTEN_MAX, max(0, len(requests) - spared))
+        count = min(FORGOTTEN_MAX + arrived, max(0, len(requests) - spared))
         for request, effect in islice(requests.items(), count):
             time = self.retention_start(request, effect)
             if time > latest and len(ahead) < FUTURE_MOVED_MAX:

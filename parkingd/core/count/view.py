@@ -35,8 +35,8 @@ from parkingd.core.time.ids import HybridTime
 READ_BUDGET: Final = 10_000
 """The work that one read may do, in the units of `EvidenceTable.read_marked`: about 0.1 s."""
 
-SLICE_BUDGET: Final = 1_500
-"""The work of one `catch_up`. A request needs several turns, and each may wait for a slice."""
+SLICE_BUDGET: Final = 200
+"""The work of one `catch_up`, which is a unit of background work: about 3 ms."""
 
 
 class Corrections(NamedTuple):

@@ -35,7 +35,7 @@ STALE_EXPIRIES_MAX: Final = 1_024
 """The heap is rebuilt when it has this many items more than twice the entries of the list."""
 
 READ_SLOTS_MAX: Final = 2_000
-SLICE_SLOTS: Final = 300
+SLICE_SLOTS: Final = 100
 """How many slots a read may recount, and how many one `catch_up` recounts. A slot takes about 30
 microseconds."""
 

@@ -642,13 +642,15 @@ class LotState:
         stays: list[Stay] = []
         tombstones: list[Tombstone] = []
         others: list[Record] = []
+
+        def is_erased_plate(record: Stay | Tombstone) -> bool:
+            return erased_key(record[PLATE]) in erased
+
         for record in records:
-            if len(record) == STAY_FIELDS and not (erased and erased_key(record[PLATE]) in erased):
-                stays.append(record)
-            elif len(record) == TOMBSTONE_FIELDS and not (
-                erased and erased_key(record[PLATE]) in erased
-            ):
+            if len(record) == TOMBSTONE_FIELDS and not (erased and is_erased_plate(record)):
                 tombstones.append(record)
+            elif len(record) == STAY_FIELDS and not (erased and is_erased_plate(record)):
+                stays.append(record)
             else:
                 others.append(record)
         if stays:

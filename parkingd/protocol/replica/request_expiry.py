@@ -42,11 +42,11 @@ class RequestExpiry:
         """Expire the old request ids. Call this once a second. `ClusterClock` explains the two
         times."""
         arrivals = self._arrivals
-        if (arrived := len(stays.requests) - self._held) > 0:
+        if arrived := max(0, len(stays.requests) - self._held):
             arrivals.append(_Arrival(now.mono_ms, arrived))
         while arrivals and now.mono_ms - arrivals[0].mono_ms >= RESTAMP_WAIT_MS:
             arrivals.popleft()
         before = from_ms(max(0, expiry_time_ms - REQUEST_MEMORY_MS))
         spared = sum(arrival.ids for arrival in arrivals)
-        stays.forget_requests(before, latest_of(cluster_time_ms), spared)
+        stays.forget_requests(before, latest_of(cluster_time_ms), spared, arrived)
         self._held = len(stays.requests)

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import Final, TypeVar
 
 from parkingd.core.cars.packed_stays import Cut
@@ -72,6 +72,11 @@ class OutgoingSnapshot:
     acknowledged: int = 0
     is_done: bool = False
 
+    @property
+    def may_send(self) -> bool:
+        """Whether the window of unacknowledged chunks has room for the next one."""
+        return self.has_begun and not self.is_done and self.sent < self.acknowledged + CHUNK_CREDIT
+
 
 class SnapshotServer:
     """Sends snapshots to the peers that request them, at most `SERVED_MAX` at a time."""
@@ -126,7 +131,7 @@ class SnapshotServer:
             send(route, SnapshotAbort(nonce, "the transfer has ended"))
         elif serving.is_done:
             send(route, _trailer_of(serving))
-        elif serving.has_begun:
+        elif serving.sent:
             send(route, SnapshotChunk(nonce, serving.sent - 1, b""))
 
     def serve_waiting(self) -> None:
@@ -163,28 +168,40 @@ class SnapshotServer:
         serving.has_begun = True
         self._shared.counters["snapshots_sent"] += 1
         self._shared.outbox.send(serving.route, replace(serving.header, nonce=serving.nonce))
-        self._fill_window(serving)
 
-    def _fill_window(self, serving: OutgoingSnapshot) -> None:
-        send = self._shared.outbox.send
-        while not serving.is_done and serving.sent < serving.acknowledged + CHUNK_CREDIT:
-            payload = next(serving.payloads, None)
-            if payload is None:
-                serving.is_done = True
-                send(serving.route, _trailer_of(serving))
-            else:
-                send(serving.route, SnapshotChunk(serving.nonce, serving.sent, payload))
-                serving.sent += 1
+    @property
+    def may_send(self) -> bool:
+        """Whether `send_chunk` has something to send."""
+        return bool(self.serving) and any(it.may_send for it in self.serving.values())
+
+    def send_chunk(self) -> None:
+        """Pack and send one chunk, or the trailer, of the transfer that has sent the least. This is
+        background work, because a chunk takes several milliseconds."""
+        ready = [it for it in self.serving.values() if it.may_send]
+        if not ready:
+            return
+        serving = min(ready, key=attrgetter("sent"))
+        payload = next(serving.payloads, None)
+        if payload is None:
+            serving.is_done = True
+            self._shared.outbox.send(serving.route, _trailer_of(serving))
+            self._end_if_acknowledged(serving)
+        else:
+            chunk = SnapshotChunk(serving.nonce, serving.sent, payload)
+            self._shared.outbox.send(serving.route, chunk)
+            serving.sent += 1
 
     def receive_ack(self, sender: Sender, ack: SnapshotAck, now: Now) -> None:
-        """Send the chunks that this acknowledgement allows."""
+        """Advance the window of the transfer."""
         link = sender.link
         serving = self.serving.get(link) if link is not None else None
         if serving is None or serving.nonce != ack.nonce or ack.index >= serving.sent:
             return
         serving.deadline_ms = now.mono_ms + self._shared.settings.snapshot_timeout_ms
         serving.acknowledged = max(serving.acknowledged, ack.index + 1)
-        self._fill_window(serving)
+        self._end_if_acknowledged(serving)
+
+    def _end_if_acknowledged(self, serving: OutgoingSnapshot) -> None:
         if serving.is_done and serving.acknowledged == serving.sent:
             del self.serving[serving.route]
 

@@ -1,7 +1,8 @@
 """Backups: a copy is written under a temporary name, verified, and only then given its name.
 
-The writer thread makes the copy, and commits between its steps. Another thread verifies and syncs
-the copy, so that no commit waits for that. A backup that fails leaves no file.
+The writer thread makes the copy in steps (see `system.pace`), and commits between them. Other
+threads sync each step and verify the copy, so that the writer thread never waits for the copy's
+disk. A backup that fails leaves no file.
 """
 
 from __future__ import annotations
@@ -13,18 +14,34 @@ import sqlite3
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from parkingd.errors import StorageError
 from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.failures import is_damage
-from parkingd.storage.disk.files import remove_database
+from parkingd.storage.disk.files import evict_from_cache, remove_database
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.integrity import check_copy
+from parkingd.system.pace import Pace
 
 OnBackup: TypeAlias = Callable[[StorageError | None], None]
+Serve: TypeAlias = Callable[[float], None]
+"""Does the other work of the writer thread, and waits at most this many seconds for some. It may
+raise StorageError to abort the backup."""
+
+SYNC_POLL_S: Final = 0.002
+"""The interval at which the writer thread checks whether the sync of a step has ended."""
 
 _NO_SPACE: Final = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
+
+
+class BackupJob(NamedTuple):
+    """A request for a backup."""
+
+    path: Path
+    on_done: OnBackup
+    """Called once, perhaps from another thread."""
+    is_awaited: bool
 
 
 class Backups:
@@ -34,12 +51,11 @@ class Backups:
         """``on_damage`` is called from any thread when a copy shows that its source is damaged."""
         self._on_damage = on_damage
         self._verifying: dict[Path, threading.Thread] = {}
+        self._is_closing = False
 
-    def make(
-        self, database: Database, path: Path, between_steps: Callable[[], None], on_done: OnBackup
-    ) -> None:
-        """Copy the database. ``on_done`` is called once, perhaps later and from another thread.
-        ``between_steps`` may raise StorageError to abort the backup."""
+    def make(self, database: Database, job: BackupJob, serve: Serve) -> None:
+        """Copy the database, and start the verification of the copy."""
+        path, on_done, is_awaited = job
         if os.path.lexists(path) or path in self._verifying:
             on_done(_exists(path))
             return
@@ -47,28 +63,37 @@ class Backups:
         try:
             remove_database(partial)  # A daemon that was killed during a backup has left it.
             os.close(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
-            database.copy_to(partial, between_steps)
+            _copy(database, partial, serve, is_awaited=is_awaited)
         except (sqlite3.Error, OSError, StorageError) as error:
             on_done(self._discard(database, path, partial, error))
             return
         thread = threading.Thread(
-            target=self._finish, args=(database, path, partial, on_done), name="backup", daemon=True
+            target=self._finish, args=(database, job, partial), name="backup", daemon=True
         )
         self._verifying[path] = thread
         thread.start()
 
     def wait(self) -> None:
-        """Wait until every copy is verified."""
+        """Wait until every copy is verified, which then goes on without rests."""
+        self._is_closing = True
         for thread in list(self._verifying.values()):
             thread.join()
 
-    def _finish(self, database: Database, path: Path, partial: Path, on_done: OnBackup) -> None:
+    def _finish(self, database: Database, job: BackupJob, partial: Path) -> None:
+        path, on_done, is_awaited = job
+        pace = Pace()
+
+        def rest_if_due() -> None:
+            if not pace.has_time:
+                pace.sleep_between_steps(is_awaited=is_awaited or self._is_closing)
+
         failure = None
         try:
+            _sync(partial)
+            evict_from_cache(partial)
+            pace.begin_step()
             with contextlib.closing(sqlite3.connect(partial)) as copy:
-                check_copy(copy)
-            with partial.open("rb") as file:
-                os.fsync(file.fileno())
+                check_copy(copy, rest_if_due)
             if os.path.lexists(path):
                 raise _exists(path)
             os.rename(partial, path)
@@ -98,6 +123,39 @@ class Backups:
             hint = "give a file in a folder that the daemon can write to"
         why = error.strerror if isinstance(error, OSError) else error
         return StorageError(f"cannot write the backup {path}: {why}", hint)
+
+
+def _copy(database: Database, path: Path, serve: Serve, *, is_awaited: bool) -> None:
+    """Copy the database into this file, and sync the file after each step."""
+    pace = Pace()
+    errors: list[OSError] = []
+
+    def sync() -> None:
+        try:
+            _sync(path)
+        except OSError as error:
+            errors.append(error)
+
+    def between_steps() -> None:
+        syncing = threading.Thread(target=sync, name="backup-sync", daemon=True)
+        syncing.start()
+        serve(0.0)
+        while syncing.is_alive():
+            serve(SYNC_POLL_S)
+        if errors:
+            raise errors[0]
+        pace.end_step(is_awaited=is_awaited)
+        while wait_s := pace.wait_s:
+            serve(wait_s)
+        pace.begin_step()
+
+    pace.begin_step()
+    database.copy_to(path, between_steps)
+
+
+def _sync(path: Path) -> None:
+    with path.open("rb") as file:
+        os.fsync(file.fileno())
 
 
 def damaged(reason: str) -> StorageError:

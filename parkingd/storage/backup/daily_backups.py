@@ -1,7 +1,10 @@
 """Daily backups into the folder of ``--backup-dir``.
 
-The store makes and verifies a copy in the data directory. A thread of this module moves it to the
-folder and reads it back, so a slow or hanging folder delays no commit.
+If the folder is on the disk of the database, the store writes and verifies the backup there.
+Otherwise the store makes it in the data directory, and a thread of this module moves it to the
+folder and reads it back. So each disk is written once, and a hanging folder delays no commit.
+
+The members take turns, so that one of them always has a quiet disk: see `Turn`.
 
 An index in the folder lists the backups of one node and lot, in the order in which they were made.
 It is the whole schedule, so a restart changes nothing, and a wrong clock cannot reorder it.
@@ -18,25 +21,28 @@ import filecmp
 import logging
 import os
 import shutil
-import sys
 import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.storage.disk.data_dir import DATABASE_FILE, fsync_directory
-from parkingd.storage.disk.files import NO_ROOM, SPARE_BYTES, remove_database
+from parkingd.storage.disk.files import NO_ROOM, SPARE_BYTES, evict_from_cache, remove_database
+from parkingd.storage.disk.paced_writer import PacedWriter
+from parkingd.system.pace import STEP_BYTES
 
 KEPT: Final = 7
 INTERVAL_S: Final = 24 * 3600
 AHEAD_S_MAX: Final = 3600
 """A backup that is dated further ahead was made under another clock, and is not a recent one."""
 OVERDUE_MS: Final = 3_600_000
+ROUND_MS: Final = 3_600_000
+"""Within this time, every member has one turn."""
 LOOK_MS: Final = 10_000
 """The interval at which the folder is inspected. That writes nothing."""
 RECOPY_MS: Final = 900_000
@@ -45,6 +51,21 @@ RECOPY_MS: Final = 900_000
 _STAMP: Final = "%Y%m%dT%H%M%SZ"
 
 _log = logging.getLogger("parkingd")
+
+
+class Turn(NamedTuple):
+    """When this node may begin a backup. Each round is divided among the members in the order of
+    their names. A member begins in the first half of its share, and has the rest to finish."""
+
+    place: int
+    members: int
+    cluster_time_ms: int
+
+    @property
+    def is_now(self) -> bool:
+        """Whether it is the turn of this node. A node without other members need not wait."""
+        half_share = self.cluster_time_ms % ROUND_MS * 2 * self.members // ROUND_MS
+        return self.members == 1 or half_share == 2 * self.place
 
 
 class DailyBackups:
@@ -68,14 +89,16 @@ class DailyBackups:
         self._next_ms = 0
         self._was_whole = False
         self._due_ms: int | None = None
-        """Since when a backup is due."""
+        """Since when a backup is due, and this node has had its turn."""
 
     @property
     def is_busy(self) -> bool:
         """Whether the folder is being inspected or written."""
         return self._thread is not None and self._thread.is_alive()
 
-    def poll(self, now: Now, lot: str | None, *, is_whole: bool) -> tuple[NodeWarning, ...]:
+    def poll(
+        self, now: Now, lot: str | None, turn: Turn, *, is_whole: bool
+    ) -> tuple[NodeWarning, ...]:
         """Begin a backup if one is due, and return the warnings. Does not block.
 
         ``is_whole``: the node has the whole replicated state. A copy of an incomplete state must
@@ -87,12 +110,15 @@ class DailyBackups:
         if lot is not None and not self.is_busy and now.mono_ms >= self._next_ms:
             self._next_ms = now.mono_ms + LOOK_MS
             self._thread = threading.Thread(
-                target=self._attempt, args=(now, lot, is_whole), name="daily-backup", daemon=True
+                target=self._attempt,
+                args=(now, lot, turn, is_whole),
+                name="daily-backup",
+                daemon=True,
             )
             self._thread.start()
         if not self._is_due(now):
             self._due_ms = None
-        elif self._due_ms is None:
+        elif self._due_ms is None and self._may_begin(turn):
             self._due_ms = now.mono_ms
         if (reason := self.failure) is not None:
             return (WarningKind.BACKUP_FAILED.of(folder=str(self.folder), reason=reason),)
@@ -103,7 +129,11 @@ class DailyBackups:
     def _is_due(self, now: Now) -> bool:
         return not any(-AHEAD_S_MAX < now.wall_ms / 1000 - it < INTERVAL_S for it in self.times_s)
 
-    def _attempt(self, now: Now, lot: str, is_whole: bool) -> None:
+    def _may_begin(self, turn: Turn) -> bool:
+        """A node that has no backup yet does not wait for its turn."""
+        return turn.is_now or not self.times_s
+
+    def _attempt(self, now: Now, lot: str, turn: Turn, is_whole: bool) -> None:
         index = self.folder / f".{self._node}.{lot}.index"
         try:
             remove_staged(self._staged)
@@ -112,7 +142,7 @@ class DailyBackups:
                 (self.folder / names[0]).unlink()
                 _log.warning("backup_deleted_for_space", extra={"values": {"file": names[0]}})
                 names = self._read(index)
-            if is_whole and self._is_due(now):
+            if is_whole and self._is_due(now) and self._may_begin(turn):
                 self._back_up(now, index, names)
                 names = self._read(index)
             for name in names[:-KEPT]:
@@ -128,7 +158,7 @@ class DailyBackups:
         """Whether backups in the data directory take room that the database or the next backup
         needs."""
         return self.folder.is_relative_to(self._database.parent) and (
-            shutil.disk_usage(self.folder).free < 2 * (self._database.stat().st_size + SPARE_BYTES)
+            shutil.disk_usage(self.folder).free < self._database.stat().st_size + 2 * SPARE_BYTES
         )
 
     def _read(self, index: Path) -> list[str]:
@@ -141,7 +171,7 @@ class DailyBackups:
             with contextlib.suppress(ValueError):
                 at_s = calendar.timegm(time.strptime(name, f"{self._node}-{_STAMP}.db"))
                 if os.path.lexists(partial := _partial(self.folder / name)):
-                    partial.unlink()
+                    remove_database(partial)
                 if (self.folder / name).is_file():
                     times_s[name] = at_s
         self.times_s = tuple(times_s.values())
@@ -154,13 +184,15 @@ class DailyBackups:
         if os.path.lexists(path):
             raise StorageError(f"{path.name} exists")
         size = self._database.stat().st_size
-        copies = 2 if self.folder.stat().st_dev == self._database.stat().st_dev else 1
-        require_space(self.folder, size * copies + SPARE_BYTES)
+        require_space(self.folder, size + SPARE_BYTES)
         require_space(self._database.parent, size + SPARE_BYTES)
         _write_index(index, [*names, path.name])
         self._next_ms = now.mono_ms + RECOPY_MS
-        self._copy_to(self._staged)
-        _transfer(self._staged, path)
+        if _is_same_disk(self.folder, self._database):
+            self._copy_to(path)
+        else:
+            self._copy_to(self._staged)
+            _transfer(self._staged, path)
         _log.info("backup_made", extra={"values": {"file": str(path)}})
         self._next_ms = now.mono_ms + LOOK_MS
 
@@ -170,6 +202,10 @@ def remove_staged(path: Path) -> None:
     with contextlib.suppress(OSError):
         remove_database(path)
         remove_database(_partial(path))
+
+
+def _is_same_disk(one: Path, other: Path) -> bool:
+    return one.stat().st_dev == other.stat().st_dev
 
 
 def _partial(path: Path) -> Path:
@@ -205,11 +241,10 @@ def _transfer(source: Path, path: Path) -> None:
     partial = _partial(path)
     try:
         with source.open("rb") as original, open(partial, "xb", opener=_private) as copy:
-            shutil.copyfileobj(original, copy)
-            copy.flush()
-            os.fsync(copy.fileno())
-            if sys.platform == "linux":
-                os.posix_fadvise(copy.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            writer = PacedWriter(copy, is_awaited=False)  # Two partitions may share a card.
+            shutil.copyfileobj(original, writer, STEP_BYTES)
+            writer.sync()
+        evict_from_cache(partial)
         if not filecmp.cmp(source, partial, shallow=False):
             raise StorageError("the copy differs from what was written")
         os.rename(partial, path)

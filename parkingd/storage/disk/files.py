@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 from pathlib import Path
 from typing import Final
 
@@ -36,6 +37,13 @@ def remove_database(path: Path) -> None:
     """Remove a database and its side files, if they exist."""
     for suffix in ("", *SIDE_FILES):
         path.with_name(path.name + suffix).unlink(missing_ok=True)
+
+
+def evict_from_cache(path: Path) -> None:
+    """Drop a synced file from the kernel's cache, so that the next read tests the disk."""
+    if sys.platform == "linux":
+        with path.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def recover_replacement(path: Path) -> None:

@@ -88,6 +88,7 @@ from parkingd.storage.state.integrity import (
 )
 from parkingd.storage.state.loaded_rows import PAGE_ROWS, LoadedRows
 from parkingd.storage.state.wal_file import PAGE_SIZES
+from parkingd.system.pace import STEP_BYTES
 
 ROWS_WAITING_MAX: Final = 1_024
 """Rows in one statement: preparing it costs 1.4 ms, once. Twice as many rows were no faster."""
@@ -102,8 +103,8 @@ load."""
 LINES_WAITING_MAX: Final = 256
 """Lines of the journal in one statement: they are as wide as four of the other rows."""
 
-BACKUP_STEP_BYTES: Final = 1024 * 1024
-"""The bytes that a backup copies between two polls of the queue: about 3 ms."""
+COPY_CACHE_KIB: Final = 32
+"""The page cache of a backup's file. It is small, so that each step reaches the file."""
 
 DRAFT_ROWS_MAX: Final = 64
 """The most changed rows in a draft: the counting of some 50 lines, which takes about 4 ms."""
@@ -452,19 +453,20 @@ class Database:
     def copy_to(self, path: Path, between_steps: Callable[[], None]) -> None:
         """Copy the committed state into a new single file that contains no replica id.
 
-        ``between_steps`` is called every 1 MiB and may apply and commit; the copy includes those
-        commits. An exception from it aborts the copy. The caller syncs the file, so that no commit
-        waits for that.
+        ``between_steps`` is called after every `STEP_BYTES` and may use the database; the copy
+        includes its commits. An exception from it aborts the copy. The caller syncs the file.
         """
 
         def progress(_status: int, _remaining: int, _total: int) -> None:
             between_steps()
+            self.discard_draft()  # An open transaction would stop the copy.
 
         self.discard_draft()
         target = sqlite3.connect(path, isolation_level=None)
         try:
             target.execute("PRAGMA synchronous = OFF")
-            pages = BACKUP_STEP_BYTES // self.page_bytes
+            target.execute(f"PRAGMA cache_size = -{COPY_CACHE_KIB}")
+            pages = STEP_BYTES // self.page_bytes
             self.connection.backup(target, pages=pages, progress=progress, sleep=0.01)
             target.execute("PRAGMA journal_mode = DELETE")
             # Without it the copy never matches the identity file that it is restored beside.

@@ -8,7 +8,7 @@ cannot be read, but not a changed letter.
 from __future__ import annotations
 
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
 from parkingd.storage.disk.failures import decoding
@@ -80,14 +80,16 @@ def stored_checksums(packed: bytes) -> Stored:
     return stored
 
 
-def check_copy(connection: sqlite3.Connection) -> None:
+def check_copy(
+    connection: sqlite3.Connection, between_steps: Callable[[], None] = lambda: None
+) -> None:
     """Check that a start would load this file, without holding its rows in memory."""
     check_structure(connection)
     checksums = Checksums(connection)
     _, checksums.meta, packed = read_meta(connection)
     checksums.sums = stored_checksums(packed).sums
     for _ in check_in_steps(connection, checksums):
-        pass
+        between_steps()
 
 
 def check_in_steps(connection: sqlite3.Connection, checksums: Checksums) -> Iterator[None]:

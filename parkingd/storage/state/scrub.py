@@ -11,13 +11,11 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
-from typing import Final
 
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.database_format import OVERWRITES
 from parkingd.storage.state.pages import unused_spans
-
-STEP_BYTES: Final = 1024 * 1024
+from parkingd.system.pace import STEP_BYTES
 
 
 def scrub_in_steps(database: Database) -> Iterator[None]:

@@ -19,7 +19,6 @@ from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Changes, ListChanges
 from parkingd.storage import store as store_module
-from parkingd.storage.disk import background_pace
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history import counter, counts_table
@@ -27,6 +26,7 @@ from parkingd.storage.history.counts_table import KEPT_LONGER_MS, READ_MS_MAX, C
 from parkingd.storage.history.journal import line_document
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
+from parkingd.system import pace
 from tests.support.memory_history import run_steps
 from tests.support.polling import TIMEOUT_S
 
@@ -208,12 +208,10 @@ def test_a_read_includes_all_lines_that_were_written_before_it(
     data_dir.close()
 
 
-def test_a_burst_defers_background_work_but_not_a_client(
+def test_a_rest_defers_background_work_but_not_a_client(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(background_pace, "LINE_S", 3_600)
-    monkeypatch.setattr(background_pace, "BURST_S_MAX", 3_600)
-    monkeypatch.setattr(background_pace, "BURST_STEP_S", float("inf"))
+    monkeypatch.setattr(pace.Pace, "wait_s", 3_600)
     data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
     store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
     answers: queue.SimpleQueue[object] = queue.SimpleQueue()
@@ -222,7 +220,7 @@ def test_a_burst_defers_background_work_but_not_a_client(
     store.read_counts(0, answers.put)
     assert isinstance(answers.get(timeout=TIMEOUT_S), Counts)
     assert answers.empty()
-    monkeypatch.setattr(background_pace, "BURST_STEP_S", 0.01)
+    monkeypatch.undo()
     store.submit(Persist(token=2))
     assert isinstance(answers.get(timeout=TIMEOUT_S), Changes)
     assert store.close(TIMEOUT_S)
@@ -230,9 +228,9 @@ def test_a_burst_defers_background_work_but_not_a_client(
 
 
 def test_long_background_jobs_run_one_after_the_other(tmp_path, monkeypatch) -> None:
-    monkeypatch.setattr(background_pace, "LONG_JOB_S", 0)
-    monkeypatch.setattr(background_pace, "REST_FACTOR", 0)
-    monkeypatch.setattr(store_module, "WORK_S_MAX", 0)
+    monkeypatch.setattr(store_module, "LONG_JOB_S", 0)
+    monkeypatch.setattr(pace, "REST_FACTOR", 0)
+    monkeypatch.setattr(pace, "STEP_S", 0)
     steps, answers = [], queue.SimpleQueue()
 
     def answer(_, query):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 import tempfile
 import threading
+from itertools import groupby
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -13,12 +14,13 @@ import pytest
 from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.storage.backup import daily_backups
-from parkingd.storage.backup.daily_backups import KEPT, DailyBackups
+from parkingd.storage.backup.daily_backups import KEPT, ROUND_MS, DailyBackups, Turn
 from parkingd.storage.disk.files import SPARE_BYTES
 from tests.support.polling import until
 
 HOUR_MS = 3_600_000
 START_MS = 1_803_902_400_000
+ALONE = Turn(0, 1, 0)
 FIRST = "default-gary-20270301T120000Z.db"
 
 
@@ -37,15 +39,19 @@ class Scene:
 
     def copy(self, path: Path) -> None:
         self.copies += 1
+        self.last_copy = path
         shutil.copy(self.database, path)
+        path.chmod(0o600)
 
-    def at(self, hours: float, lot: str = "a", is_whole: bool = True) -> list[str]:
+    def at(
+        self, hours: float, lot: str = "a", is_whole: bool = True, turn: Turn = ALONE
+    ) -> list[str]:
         """Let one attempt end at this wall time, and return the codes of the warnings."""
         self.mono_ms += HOUR_MS // 2
         now = Now(self.mono_ms, START_MS + int(hours * HOUR_MS))
-        self.backups.poll(now, lot, is_whole=is_whole)
+        self.backups.poll(now, lot, turn, is_whole=is_whole)
         until(lambda: not self.backups.is_busy)
-        return [it.kind.code for it in self.backups.poll(now, lot, is_whole=is_whole)]
+        return [it.kind.code for it in self.backups.poll(now, lot, turn, is_whole=is_whole)]
 
     def files(self) -> list[str]:
         return sorted(it.name for it in self.folder.iterdir() if it.suffix != ".index")
@@ -63,6 +69,41 @@ def test_there_is_one_private_backup_a_day_whatever_the_restarts(scene: Scene) -
     assert scene.files() == [FIRST.replace("0301", f"030{day}") for day in (1, 2, 3)]
     assert (scene.folder / FIRST).stat().st_mode & 0o777 == 0o600
     assert list(scene.data.iterdir()) == [scene.database]
+
+
+def test_a_backup_on_the_disk_of_the_database_is_written_once(scene: Scene) -> None:
+    scene.at(0)
+    assert (scene.copies, scene.last_copy) == (1, scene.folder / FIRST)
+
+
+def test_a_backup_for_another_disk_is_private_and_leaves_no_staged_copy(
+    scene: Scene, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(daily_backups, "_is_same_disk", lambda *_: False)
+    assert scene.at(0) == []
+    assert scene.last_copy.parent == scene.data
+    assert (scene.folder / FIRST).read_text() == "first"
+    assert (scene.folder / FIRST).stat().st_mode & 0o777 == 0o600
+    assert list(scene.data.iterdir()) == [scene.database]
+
+
+@pytest.mark.parametrize("members", [2, 3, 7])
+def test_members_have_turns_with_a_pause_between_them(members: int) -> None:
+    owners = [
+        tuple(place for place in range(members) if Turn(place, members, at_ms).is_now)
+        for at_ms in range(START_MS, START_MS + ROUND_MS, 10_000)
+    ]
+    expected = [turn for place in range(members) for turn in ((place,), ())]
+    assert [turn for turn, _ in groupby(owners)] == expected
+
+
+def test_only_the_first_backup_does_not_wait_for_its_turn(scene: Scene) -> None:
+    of_other = Turn(1, 2, START_MS)
+    scene.at(0, turn=of_other)
+    assert [scene.at(hours, turn=of_other) for hours in (24, 24.5, 25)] == [[], [], []]
+    assert scene.files() == [FIRST]
+    scene.at(25.5, turn=Turn(1, 2, START_MS + ROUND_MS // 2))
+    assert len(scene.files()) == 2
 
 
 def test_only_the_oldest_own_backups_of_this_lot_are_deleted(scene: Scene) -> None:
@@ -114,7 +155,8 @@ def test_a_failure_warns_and_deletes_nothing(
         if fault == "damage":
             patch.setattr(scene, "copy", damaged)
         elif fault == "changed copy":
-            patch.setattr(shutil, "copyfileobj", lambda _, copy: copy.write(b"other"))
+            patch.setattr(daily_backups, "_is_same_disk", lambda *_: False)
+            patch.setattr(shutil, "copyfileobj", lambda _, copy, _size: copy.write(b"other"))
         else:
             patch.setattr(daily_backups, "SPARE_BYTES", 1 << 60)
         for day in range(KEPT, 3 * KEPT):
@@ -136,8 +178,8 @@ def test_an_incomplete_record_is_not_copied_and_the_backup_becomes_overdue(scene
 def test_an_attempt_that_hangs_blocks_no_poll_and_becomes_overdue(scene: Scene) -> None:
     release = threading.Event()
     backups = DailyBackups(scene.folder, scene.data, "gary", lambda _: release.wait())
-    assert backups.poll(Now(0, START_MS), "a", is_whole=True) == ()
-    (warning,) = backups.poll(Now(HOUR_MS, START_MS + HOUR_MS), "a", is_whole=True)
+    assert backups.poll(Now(0, START_MS), "a", ALONE, is_whole=True) == ()
+    (warning,) = backups.poll(Now(HOUR_MS, START_MS + HOUR_MS), "a", ALONE, is_whole=True)
     release.set()
     until(lambda: not backups.is_busy)
     assert warning.kind.code == "backup_overdue"
@@ -170,11 +212,10 @@ def test_backups_in_the_data_directory_make_room_but_the_newest_stays(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("other_disk", "tight", "copies"),
-    [(None, "folder", 2), ("/dev/shm", "folder", 1), ("/dev/shm", "data", 1)],
+    ("other_disk", "tight"), [(None, "folder"), ("/dev/shm", "folder"), ("/dev/shm", "data")]
 )
 def test_a_backup_needs_room_for_each_copy_on_its_disk(
-    scene: Scene, monkeypatch: pytest.MonkeyPatch, other_disk: str | None, tight: str, copies: int
+    scene: Scene, monkeypatch: pytest.MonkeyPatch, other_disk: str | None, tight: str
 ) -> None:
     def disk_usage(path: Path) -> SimpleNamespace:
         return SimpleNamespace(free=free if path == getattr(scene, tight) else 1 << 60)
@@ -183,7 +224,7 @@ def test_a_backup_needs_room_for_each_copy_on_its_disk(
     with tempfile.TemporaryDirectory(dir=other_disk or scene.data.parent) as folder:
         scene.folder = Path(folder)
         scene.restart()
-        free = copies * scene.database.stat().st_size + SPARE_BYTES - 1
+        free = scene.database.stat().st_size + SPARE_BYTES - 1
         assert (scene.at(0), scene.copies) == (["backup_failed"], 0)
         free += 1
         assert (scene.at(0), scene.files()) == ([], [FIRST])

@@ -14,8 +14,6 @@ from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Census, ListChanges, ReadLatest, ReadPage, TakePage, Want
-from parkingd.storage import store as store_module
-from parkingd.storage.disk import background_pace
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state import database as database_module
 from parkingd.storage.state.database import DRAFT_ROWS_MAX, Database
@@ -23,6 +21,7 @@ from parkingd.storage.state.pages import readable_rows
 from parkingd.storage.state.scrub import scrub_in_steps
 from parkingd.storage.state.wal_file import PAGE_SIZES, committed_frames, hides_commits, wal_of
 from parkingd.storage.store import SqliteStore
+from parkingd.system import pace
 from tests.support.polling import TIMEOUT_S
 from tests.unit.storage.histories import DAY_MS, MONDAY_MS, NOTHING_ERASED
 
@@ -65,8 +64,7 @@ class Writer:
 
 @pytest.fixture
 def writer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Writer]:
-    monkeypatch.setattr(store_module, "WORK_S_MAX", TIMEOUT_S)
-    monkeypatch.setattr(background_pace, "LINE_S", 0)
+    monkeypatch.setattr(pace, "STEP_S", TIMEOUT_S)
     with closing(DataDir.open(tmp_path / "data", cluster="c", name="n")) as data_dir:
         writer = Writer(data_dir)
         yield writer

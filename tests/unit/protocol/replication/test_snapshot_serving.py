@@ -41,6 +41,7 @@ def test_the_chunks_in_flight_are_limited_by_the_credit() -> None:
     stage.deliver(stage.waiting(SnapshotChunk)[0])
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT - 1
     stage.deliver(stage.waiting(SnapshotAck)[0])
+    stage.pass_ms(1)
     assert len(stage.waiting(SnapshotChunk)) == CHUNK_CREDIT
 
 
