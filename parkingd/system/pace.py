@@ -1,4 +1,4 @@
-"""The one rule for work that no car asks for (docs/internals/storage.md#background-work).
+"""The one rule for work that no car asks for (docs/internals/architecture.md#background-work).
 
 1. The work runs in steps. A step ends after `STEP_S`, which is measured on the clock. So a slow
    processor, a CPU quota and a slow disk all make the step do less.

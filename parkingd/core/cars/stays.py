@@ -617,34 +617,6 @@ class Stays(StayTable):
         else:
             order.append((seq, plate))
 
-    def add_tombstones(self, tombstones: Iterable[Tombstone], *, save: bool = True) -> None:
-        """Insert many tombstones as `add_tombstone` does, with a fast path for the common case: an
-        exit that hides no stored stay, and is the latest of its origin."""
-        entries, slots, closed, erased = self._entries, self._tombstones, self._closed, self.erased
-        by_cause, plate_of, orders = self._by_cause, self._packed.plate_of, self.tombstone_order
-        for tombstone in tombstones:
-            seq, origin, _, plate, _, _, causes, _, _ = tombstone
-            order = orders.get(origin)
-            if (
-                (erased and erased_key(plate) in erased)
-                or not order
-                or seq <= order[-1][SEQ]
-                or plate in entries
-                or not plate.isascii()
-                or ERASED in plate
-                or is_of_removal(tombstone)
-                or (entries and any(it in by_cause or plate_of(it) for it in causes))
-            ):
-                self.add_tombstone(tombstone, save=save)
-                continue
-            if save:
-                self.unsaved.records.append(tombstone)
-            slots[plate] = (*slot_records(slots[plate]), tombstone) if plate in slots else tombstone
-            for cause in causes:
-                closed[cause] = closed.get(cause, 0) + 1
-            self._count_tombstone(plate, tombstone, 1)
-            order.append((seq, plate))
-
     def _remove_tombstone_of(self, plate: str, dot: Dot) -> bool:
         tombstone = find_by_dot(self.tombstones_of(plate), dot)
         if tombstone is not None:

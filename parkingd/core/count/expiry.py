@@ -16,11 +16,10 @@ stay.
 
 from __future__ import annotations
 
-from bisect import insort
 from collections import Counter
 from typing import Final
 
-from parkingd.core.count.sorted_lists import remove
+from parkingd.core.count.sorted_lists import insert, remove
 from parkingd.core.count.visits import FinishedVisit, Visit
 from parkingd.core.lot.horizon import HISTORY
 from parkingd.core.plates.normalization import is_unreadable
@@ -60,7 +59,7 @@ class StayLengths:
         if _is_listed(visit):
             self._listed[day] += 1
         else:
-            insort(self._lengths, visit.end - visit.start)
+            insert(self._lengths, visit.end - visit.start)
 
     def remove(self, visit: Visit | FinishedVisit) -> None:
         """Remove a visit that was added before."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from bisect import insort
 from collections import defaultdict
 from collections.abc import Iterator
 from heapq import merge
@@ -10,7 +9,7 @@ from operator import attrgetter
 
 from parkingd.core.count.expiry import StayLengths
 from parkingd.core.count.pairing import Pair, Pairing
-from parkingd.core.count.sorted_lists import remove
+from parkingd.core.count.sorted_lists import insert, remove
 from parkingd.core.count.visits import Evidence, FinishedVisit, Kind, UnmatchedExit, Visit
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
@@ -77,22 +76,22 @@ class VisitHistory:
 
     def _insert(self, item: Evidence) -> None:
         if not isinstance(item, UnmatchedExit):
-            insort(self.entry_times, item.start)
+            insert(self.entry_times, item.start)
         if not isinstance(item, Visit):
-            insort(self.exit_times[item.gate], item.end)
+            insert(self.exit_times[item.gate], item.end)
         match item:
             case UnmatchedExit():
-                insort(self.anonymous, item)
+                insert(self.anonymous, item)
             case FinishedVisit():
-                insort(self.finished, item)
+                insert(self.finished, item)
                 self.lengths[item.kind].add(item)
             case Visit(end=0):
-                insort(self.open[item.kind], item)
+                insert(self.open[item.kind], item)
                 if is_unreadable(item.plate):
-                    insort(self.unreadable, item)
+                    insert(self.unreadable, item)
                 self.lengths[item.kind].add(item)
             case Visit():
-                insort(self.replaced, (item.end, item))
+                insert(self.replaced, (item.end, item))
 
     def _delete(self, item: Evidence) -> None:
         if not isinstance(item, UnmatchedExit):

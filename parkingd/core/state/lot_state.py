@@ -55,12 +55,10 @@ from parkingd.core.events.records import (
     SEQ,
     STAY_FIELDS,
     TIME,
-    TOMBSTONE_FIELDS,
     UNREAD_FIELDS,
     Record,
     Stay,
     StayExtra,
-    Tombstone,
     dot_of,
     removal_tombstone,
     stay_cause,
@@ -637,25 +635,17 @@ class LotState:
         self._erase(events)
 
     def add_records(self, records: Sequence[Record], *, save: bool = True) -> None:
-        """Insert many records unconditionally, with fast paths for stays and tombstones."""
+        """Insert many records unconditionally, with a fast path for stays."""
         erased = self.stays.erased
         stays: list[Stay] = []
-        tombstones: list[Tombstone] = []
         others: list[Record] = []
-
-        def is_erased_plate(record: Stay | Tombstone) -> bool:
-            return erased_key(record[PLATE]) in erased
-
         for record in records:
-            if len(record) == TOMBSTONE_FIELDS and not (erased and is_erased_plate(record)):
-                tombstones.append(record)
-            elif len(record) == STAY_FIELDS and not (erased and is_erased_plate(record)):
+            if len(record) == STAY_FIELDS and not (erased and erased_key(record[PLATE]) in erased):
                 stays.append(record)
             else:
                 others.append(record)
         if stays:
             self.stays.add_stays(stays, save=save)
-        self.stays.add_tombstones(tombstones, save=save)
         for record in others:
             self.add_record(record, save=save)
 

@@ -200,6 +200,14 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
     assert stays.unsaved.expired == ids[:-1]
 
 
+def test_requests_expire_at_least_as_fast_as_they_arrive() -> None:
+    stays = Stays()
+    for time in range(3 * FORGOTTEN_MAX):
+        stays.remember(time.to_bytes(16, "big"), (time, VERB_EXIT, "KA1", 1, time + 1, 1, 0, None))
+    stays.forget_requests(10**9, arrived=FORGOTTEN_MAX)
+    assert len(stays.requests) == FORGOTTEN_MAX
+
+
 @pytest.mark.parametrize(
     "end",
     [
@@ -216,3 +224,25 @@ def test_the_id_of_an_entry_expires_by_the_time_at_which_its_stay_ended(end) -> 
     assert state.stays.request_effect(REQUEST) is not None
     state.stays.forget_requests(ended + 1)
     assert state.stays.request_effect(REQUEST) is None
+
+
+def test_loaded_requests_are_in_the_order_in_which_they_expire() -> None:
+    state = LotState()
+    left, removed, inside, exit_ = (bytes([it]) * 16 for it in range(4))
+    events = (
+        Enter("KA1", 1, left),
+        Enter("KA2", 1, removed),
+        Enter("KA3", 1, inside),
+        Removal("KA2", None, ((1, 2),), (removed,)),
+        Exit("KA1", 1, exit_, ((1, 1),), (left,), MATCHED_EXACT),
+    )
+    for seq, body in enumerate(events, 1):
+        state.apply(Event(1, seq, from_ms(1_000 * seq), body))
+    stays = state.stays
+    ids = [left, removed, inside, exit_]
+    effects = [stays.request_effect(it) for it in ids]
+    stays.requests.clear()
+    stays.load_requests(ids, effects)
+    assert list(stays.requests) == [inside, removed, left, exit_]
+    starts = [stays.retention_start(*it) for it in stays.requests.items()]
+    assert starts == [from_ms(it) for it in (3_000, 4_000, 5_000, 5_000)]

@@ -655,7 +655,7 @@ def test_a_past_exit_ends_an_earlier_stay_that_awaits_restamping() -> None:
     stage.pass_ms(5_000)
     left_ms = wall_ms(stage)
     stage.heal()
-    wait_until(stage, lambda: bool(a.shown("KB1")))
+    wait_until(stage, lambda: bool(a.shown("KB1")) and a.node.is_ready())
     a.ask(RecordExit("KB1", 1, REQUEST, left_ms), Exit)
     assert not a.shown("KB1")
     stage.pass_ms(5_000)

@@ -81,7 +81,9 @@ def test_parts_do_not_change_the_result_of_cars() -> None:
     boxes = a_node(), a_node(has_barrier=False)
     in_parts, at_once = (completed(box, cars(box)) for box in boxes)
     assert in_parts == at_once
-    assert in_parts.accepted and in_parts.skipped and in_parts.failed
+    assert in_parts.accepted
+    assert in_parts.skipped
+    assert in_parts.failed
     assert len({box.node.state.inside for box in boxes}) == 1
 
 
