@@ -7,8 +7,7 @@ two options: ``SO_LINGER`` 0 discards unsent data when the socket is closed, and
 after the TLS handshake and directly after a last check of its deadline. Nothing here repeats a
 request.
 
-Host names are resolved on another thread, and the last result is used meanwhile. A name server that
-is slow or down therefore delays no command. After a failure, the name is resolved again at once.
+A name server that is slow or down delays no command: see `system.host_names`.
 """
 
 from __future__ import annotations
@@ -19,7 +18,6 @@ import os
 import socket
 import ssl
 import struct
-import threading
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
@@ -28,6 +26,7 @@ from parkingd.devices.barriers.failure import DeviceError, check_deadline
 from parkingd.devices.barriers.tls import fingerprint_of, secured
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.system.clock import boot_ms
+from parkingd.system.host_names import UNRESOLVED, HostName
 
 if TYPE_CHECKING:
     from _typeshed import WriteableBuffer
@@ -38,9 +37,6 @@ DELIVERY_MS: Final = 1_000
 CONNECT_MS: Final = 500
 """The time for the TCP connection if a TLS handshake follows. After this time, a new attempt is
 faster than the kernel's retransmission."""
-
-LOOKUP_INTERVAL_MS: Final = 10_000
-"""How old a resolved address may be before the next request starts a new lookup."""
 
 _RESET_ON_CLOSE: Final = struct.pack("ii", 1, 0)
 
@@ -62,11 +58,7 @@ class Connector:
 
     def __init__(self, device: Endpoint) -> None:
         self.device = device
-        self._addresses: list[tuple[socket.AddressFamily, tuple[object, ...]]] = []
-        self._lookup: threading.Thread | None = None
-        self._lookup_due_ms = 0
-        self._lock = threading.Lock()
-        self._is_numeric = self._resolve(socket.AI_NUMERICHOST)
+        self._name = HostName(device.host, device.port)
 
     @contextlib.contextmanager
     def connect(self, not_after_ms: int) -> Iterator[Connection]:
@@ -95,12 +87,11 @@ class Connector:
 
     def start_afresh(self) -> None:
         """Resolve the host name again, in the background."""
-        if not self._is_numeric:
-            self._look_up()
+        self._name.look_up()
 
     def _connect(self, not_after_ms: int) -> socket.socket:
-        candidates = self._candidates(not_after_ms)
-        problem = "the host name does not resolve"
+        candidates = self._name.targets(_seconds_until(not_after_ms))
+        problem = UNRESOLVED
         for tried, (family, target) in enumerate(candidates):
             try:
                 with contextlib.ExitStack() as on_failure:
@@ -113,36 +104,6 @@ class Connector:
             except OSError as error:
                 problem = _reason(error)
         raise DeviceError(BarrierFault.UNREACHABLE, f"{self.device.address}: {problem}")
-
-    def _candidates(self, until_ms: int) -> list[tuple[socket.AddressFamily, tuple[object, ...]]]:
-        """The last known addresses of the host. Waits only if the name has never resolved."""
-        if self._is_numeric:
-            return self._addresses
-        if not self._addresses:
-            self._look_up().join(_seconds_until(until_ms))
-        elif boot_ms() >= self._lookup_due_ms:
-            self._look_up()
-        return self._addresses
-
-    def _look_up(self) -> threading.Thread:
-        """Start a lookup, unless one is running. Returns its thread."""
-        with self._lock:
-            if self._lookup is None or not self._lookup.is_alive():
-                self._lookup_due_ms = boot_ms() + LOOKUP_INTERVAL_MS
-                self._lookup = threading.Thread(
-                    target=self._resolve, name="device-lookup", daemon=True
-                )
-                self._lookup.start()
-            return self._lookup
-
-    def _resolve(self, flags: int = 0) -> bool:
-        host, port = self.device.host, self.device.port
-        try:
-            found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=flags)
-        except (OSError, ValueError):
-            return False
-        self._addresses = [(family, target) for family, _, _, _, target in found]
-        return True
 
 
 class Connection:

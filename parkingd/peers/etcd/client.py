@@ -31,6 +31,7 @@ from parkingd.peers.etcd.gateway import Gateway
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
 from parkingd.protocol.replica.saved_values import framed, unframed
+from parkingd.system.host_names import UNRESOLVED
 
 TIMEOUT_S: Final = 0.5
 """The request timeout. If it were half as long, a busy etcd disk would look like a lost quorum. If
@@ -146,7 +147,8 @@ class Etcd:
             self._fail_over()
             if isinstance(error, TimeoutError):
                 self._timeouts += 1
-            return ConsultFailed(request.number, f"{gateway.address}: {_reason(error)}")
+            reason = _reason(error) if gateway.name.is_resolved else f"{UNRESOLVED}; check DNS"
+            return ConsultFailed(request.number, f"{gateway.address}: {reason}")
 
     def _fail_over(self) -> None:
         """Make the next endpoint the current one."""
@@ -293,9 +295,7 @@ def _reason(error: Exception) -> str:
         return "it does not use TLS: write http:// in --etcd"
     if not isinstance(error, OSError):
         return f"invalid response from etcd: {_message(repr(error))}"
-    # asyncio's message starts like this when a name, such as localhost, has several addresses.
-    all_failed = str(error).startswith("Multiple exceptions")
-    return "cannot connect to any address of that name" if all_failed else str(error)
+    return str(error)
 
 
 def _fact_of(request: Consult, response: dict[str, Any]) -> Consulted:

@@ -1,6 +1,7 @@
 """A minimal HTTP client for etcd's JSON gateway, with one keep-alive connection.
 
-Every failure is an `OSError`, and leaves it unknown whether the request took effect.
+Every failure is an `OSError`, and leaves it unknown whether the request took effect. A name server
+that is slow or down delays no request: see `system.host_names`.
 """
 
 from __future__ import annotations
@@ -13,11 +14,14 @@ from typing import Any, Final
 import h11
 
 from parkingd.peers.etcd.access import EtcdAddress
+from parkingd.system.host_names import UNRESOLVED, HostName
 
 RESPONSE_BYTES_MAX: Final = 32 * 1024 * 1024
 """The size limit of a response. It is four times the largest valid one, which has 64 runs of the
 largest import."""
 HEAD_BYTES_MAX: Final = 64 * 1024
+LOOKUP_POLL_S: Final = 0.02
+"""The interval at which a request checks whether a name has resolved for the first time."""
 
 
 class Gateway:
@@ -25,6 +29,8 @@ class Gateway:
 
     def __init__(self, address: EtcdAddress) -> None:
         self.address = address
+        self.name = HostName(address.host, address.port)
+        self.name.look_up()  # The name server may be down when a failover needs this endpoint.
         self._tls: ssl.SSLContext | None = None
         """The context with which the connection was opened."""
         self._open: tuple[asyncio.StreamReader, asyncio.StreamWriter, h11.Connection] | None = None
@@ -38,10 +44,7 @@ class Gateway:
             self._tls = tls
         try:
             if self._open is None:
-                streams = await asyncio.open_connection(
-                    self.address.host, self.address.port, ssl=self._tls
-                )
-                self._open = *streams, h11.Connection(h11.CLIENT, HEAD_BYTES_MAX)
+                self._open = *await self._connect(), h11.Connection(h11.CLIENT, HEAD_BYTES_MAX)
             reader, writer, http = self._open
             events = self._request(path, json.dumps(body).encode(), authorization)
             writer.write(b"".join(http.send(event) or b"" for event in events))
@@ -50,6 +53,7 @@ class Gateway:
             response = _object(data)
         except BaseException as error:
             self.close()
+            self.name.look_up()  # The endpoint may have moved.
             if isinstance(error, h11.LocalProtocolError):  # Its text would show the token.
                 raise OSError("the address or the token is not valid in HTTP") from None
             if isinstance(error, ValueError | h11.RemoteProtocolError):
@@ -60,6 +64,25 @@ class Gateway:
         else:
             self.close()
         return status, response
+
+    async def _connect(self) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+        """Connect to the first address of the endpoint that accepts. Raises OSError."""
+        if not self.name.is_resolved:
+            self.name.look_up()
+        while not self.name.is_resolved and self.name.is_looking_up:
+            await asyncio.sleep(LOOKUP_POLL_S)
+        name = None if self._tls is None else self.address.host
+        failure = OSError(UNRESOLVED)
+        for _, (host, *_) in self.name.targets():
+            try:
+                return await asyncio.open_connection(
+                    str(host), self.address.port, ssl=self._tls, server_hostname=name
+                )
+            except ssl.SSLError:
+                raise
+            except OSError as error:
+                failure = error
+        raise failure
 
     def _request(self, path: str, data: bytes, authorization: str | None) -> list[h11.Event]:
         headers = [

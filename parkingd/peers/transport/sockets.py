@@ -45,7 +45,7 @@ each has two sockets for its monitor."""
 
 CONNECT_TIMEOUT_MS: Final = 1_000
 HANDSHAKE_TIMEOUT_MS: Final = 2_000
-"""The longest silence in a handshake. The ZAP handler replies from the event loop, which may be
+"""The time for a whole handshake. The ZAP handler replies from the event loop, which may be
 busy for a while."""
 
 RECONNECT_MS: Final = 100

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Iterator
 
 import pytest
@@ -14,6 +15,7 @@ from parkingd.peers.etcd.client import Etcd
 from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
+from parkingd.system import host_names
 from tests.support.etcd_fake import EtcdFake
 from tests.support.polling import until_async
 
@@ -239,3 +241,33 @@ def test_old_runs_are_deleted(fake: EtcdFake, monkeypatch: pytest.MonkeyPatch) -
     assert [key for key in fake.data if b"/log/" in key] == [
         b"/parkingd/garage/log/0000000000000003"
     ]
+
+
+def test_every_endpoint_stays_reachable_after_the_name_server_has_failed(
+    fake: EtcdFake, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    resolve, resolved = socket.getaddrinfo, []
+
+    def only_once(host: str, port: int, **options):
+        if options["flags"] == socket.AI_NUMERICHOST or host in (*resolved, "unknown.test"):
+            raise socket.gaierror(socket.EAI_AGAIN, "Temporary failure in name resolution")
+        resolved.append(host)
+        return resolve("127.0.0.1", port, **options)
+
+    async def run() -> list[Consulted | ConsultFailed]:
+        facts: list[Consulted | ConsultFailed] = []
+        addresses = tuple(EtcdAddress(it, fake.port, False) for it in ("unknown.test", "b.test"))
+        credentials = EtcdCredentials(EtcdAccess(addresses=addresses))
+        client = Etcd(credentials, "garage", facts.append, lambda _: None)
+        await until_async(lambda: resolved)  # No request has needed this name yet.
+        for number in (1, 2, 3):
+            client.submit(Consult(number, None, 0, None, ""))
+            await until_async(lambda number=number: len(facts) == number)
+            await client.close()  # As after a timeout.
+        return facts
+
+    monkeypatch.setattr(socket, "getaddrinfo", only_once)
+    monkeypatch.setattr(host_names, "LOOKUP_INTERVAL_MS", 0)
+    failed, *later = asyncio.run(run())
+    assert failed.reason.endswith("the host name does not resolve; check DNS")
+    assert [type(it) for it in later] == [Consulted, Consulted]

@@ -14,6 +14,7 @@ from parkingd.devices.barriers.drivers import driver_of
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.system import host_names
 from parkingd.system.clock import boot_ms
 from tests.support.polling import TIMEOUT_S, until
 from tests.unit.devices.barriers.scripted_device import Script, ScriptedDevice, http, relay_at, soon
@@ -254,7 +255,7 @@ def test_after_a_failure_the_host_name_is_resolved_again(
         driver = device.driver(kind, host="relay.test")
         with pytest.raises(DeviceError, match="connection refused"):
             driver.write(1_000, soon())
-        until(lambda: all(it.name != "device-lookup" for it in threading.enumerate()))
+        until(lambda: all(it.name != "lookup" for it in threading.enumerate()))
         driver.write(1_000, soon())
     assert len(device.requests) == 1
 
@@ -299,14 +300,14 @@ def test_a_name_server_that_hangs_delays_no_command(monkeypatch: pytest.MonkeyPa
         return resolve(host, port, **options)
 
     monkeypatch.setattr(socket, "getaddrinfo", hanging)
-    monkeypatch.setattr(connection, "LOOKUP_INTERVAL_MS", 0)
+    monkeypatch.setattr(host_names, "LOOKUP_INTERVAL_MS", 0)
     with ScriptedDevice(CONFIRMED) as device:
         driver = device.driver("shelly", host="relay.test")
         with pytest.raises(DeviceError, match="does not resolve"):
             driver.write(1_000, boot_ms() + 200)
         assert waiting.acquire(timeout=TIMEOUT_S)
         may_answer.set()
-        until(lambda: all(it.name != "device-lookup" for it in threading.enumerate()))
+        until(lambda: all(it.name != "lookup" for it in threading.enumerate()))
         may_answer.clear()
         driver.write(1_000, soon())
         assert waiting.acquire(timeout=TIMEOUT_S)
