@@ -2,9 +2,10 @@
 
     live      The event loop is running. If it is not, a service manager may restart the process.
     ready     The node has joined its lot, has caught up and is not leaving (`Node.is_ready`). If
-              peers are configured, it must also have reached one of them at least once, or a
-              rollout would proceed with nodes that cannot find each other. After that, readiness
-              never depends on other nodes: a gate must keep working during a partition.
+              peers are configured, it must also have reached one of them at least once, and must
+              not have started among peers that refuse it. Otherwise a rollout would proceed with
+              nodes that cannot find each other. After that, readiness never depends on other
+              nodes: a gate must keep working during a partition.
     degraded  The node is serving, but lacks other nodes, its disk, or an owner for some gate.
 
 No warning affects liveness or readiness. With a failing disk or a lane that is down, the node still
@@ -66,7 +67,10 @@ def ready_checks(daemon: DaemonView, status: Status) -> list[Check]:
     is_behind = not status.ready and (has_passed or not status.synced)
     behind = "it has not caught up with the other nodes"
     is_unmet = daemon.node.awaits_first_contact
-    unmet = "no other node was ever reached: `parkingd-ctl discover` shows what was tried"
+    unmet = (
+        "no other node was ever reached, or the others refuse this one: "
+        "`parkingd-ctl discover` shows what was tried"
+    )
     return [
         *checks,
         Check("synced", behind if is_behind else ""),

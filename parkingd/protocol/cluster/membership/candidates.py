@@ -25,6 +25,9 @@ STATE_TRYING = "trying"
 STATE_CONNECTED = "connected"
 STATE_SELF = "self"
 
+CONFIGURED_SOURCES: Final = ("static", "srv")
+"""The sources whose addresses the operator has configured."""
+
 _SILENT = (SUSPECT, DEAD)
 _UNREACHED = (STATE_TRYING, LinkFailure.REFUSED.value, LinkFailure.TIMEOUT.value)
 
@@ -54,6 +57,8 @@ class CandidateEntry:
     another cluster, cookie or version."""
     origin: str = ""
     """The source's query and its result."""
+    is_configured: bool = False
+    """Whether one of the `CONFIGURED_SOURCES` has proposed it. `source` is only the first one."""
 
 
 class Candidates:
@@ -106,6 +111,7 @@ class Candidates:
             )
             self._entries[candidate.address] = known
             self._due_ms = now.mono_ms
+        known.is_configured |= candidate.source in CONFIGURED_SOURCES
         known.name = candidate.name or known.name
         known.origin = candidate.detail or known.origin
         known.dialled = candidate.mismatch is None

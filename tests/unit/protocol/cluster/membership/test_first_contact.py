@@ -6,8 +6,9 @@ import pytest
 
 from parkingd.protocol.api.commands import ForgetMember
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
+from parkingd.protocol.cluster.membership.first_contact import ALONE_MS
 from parkingd.protocol.wire.messages import Address
-from tests.support.scripted import PORT, Stage
+from tests.support.scripted import PORT, Box, Stage
 from tests.support.watching import status
 
 NOWHERE = Address("10.9.9.9", PORT)
@@ -78,4 +79,62 @@ def test_a_node_without_configured_peers_is_ready_alone() -> None:
     stage = Stage()
     a = stage.box("a", 1).start()
     stage.pass_ms(6_000)
+    assert not a.node.awaits_first_contact
+
+
+def restarted_alone(stage: Stage) -> Box:
+    """A member of a lot that has just started, and has been given one address."""
+    a, b = stage.found("a", "b")
+    b.stop()
+    a.start()
+    a.observe(Candidate(NOWHERE, "srv"))
+    return a
+
+
+@pytest.mark.parametrize("refusal", [LinkFailure.OTHER_COOKIE, LinkFailure.OTHER_CLUSTER])
+def test_a_used_node_that_starts_among_peers_that_refuse_it_is_not_ready(refusal) -> None:
+    stage = Stage()
+    a = restarted_alone(stage)
+    assert a.node.awaits_first_contact, "the peer has not answered yet"
+    a.observe(ConnectionFailed(NOWHERE, refusal))
+    stage.pass_ms(2 * ALONE_MS)
+    assert a.node.awaits_first_contact
+    stage.boxes["b"].start(knows=["a"])
+    stage.pass_ms(1_000)
+    assert not a.node.awaits_first_contact
+
+
+def test_a_refusal_counts_at_a_configured_address_that_the_node_also_remembers() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    stage.pass_ms(3_000)
+    b.stop()
+    a.start()
+    stage.pass_ms(100)
+    a.observe(Candidate(b.address, "memory"))
+    a.observe(Candidate(b.address, "srv"))
+    a.observe(ConnectionFailed(b.address, LinkFailure.OTHER_COOKIE))
+    assert a.node.awaits_first_contact
+
+
+@pytest.mark.parametrize("failure", [None, LinkFailure.REFUSED, LinkFailure.TIMEOUT])
+def test_a_used_node_that_starts_among_silent_peers_is_ready(failure) -> None:
+    stage = Stage()
+    a = restarted_alone(stage)
+    if failure:
+        a.observe(ConnectionFailed(NOWHERE, failure))
+    stage.pass_ms(3_000)
+    assert not a.node.awaits_first_contact
+
+
+@pytest.mark.parametrize("names", ["a", "ab"])
+def test_a_running_node_stays_ready_when_its_only_peer_has_a_wrong_cookie(names: str) -> None:
+    stage = Stage()
+    a, *others = stage.found(*names)
+    for box in others:
+        box.stop()
+    stage.pass_ms(ALONE_MS + 1_000)
+    a.observe(Candidate(NOWHERE, "srv"))
+    a.observe(ConnectionFailed(NOWHERE, LinkFailure.OTHER_COOKIE))
+    stage.pass_ms(1_000)
     assert not a.node.awaits_first_contact
