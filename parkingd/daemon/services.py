@@ -152,7 +152,11 @@ class Services:
                 from parkingd.devices.mqtt.service import MqttService, NodeAccess
 
             access = NodeAccess(
-                self._config.cluster, self._calls, self._driver.observe, self.pictures
+                self._config.cluster,
+                self._calls,
+                self._driver.observe,
+                self.pictures,
+                lambda: self._driver.node.is_merge_settling,
             )
             self._mqtt = MqttService(access)
             self._cleanup.callback(self._mqtt.close)

@@ -170,11 +170,14 @@ class Node:
         seed: int,
         advertised: str | None = None,
         configured: frozenset[str] = frozenset(),
+        replica: Replica | None = None,
     ) -> None:
         """``advertised``: this node's address, for display. ``configured``: the founding values
-        that were set explicitly; the node warns if the lot differs from them."""
+        that were set explicitly; the node warns if the lot differs from them. ``replica``: the
+        replica of ``stored``, if the caller has loaded it before reading ``now``. Loading can take
+        a minute, which would otherwise count as a pause, and against the timeouts of the start."""
         self.settings = settings
-        replica = Replica(settings, stored)
+        replica = replica or Replica(settings, stored)
         start_count(replica, max(now.wall_ms, physical_ms(replica.state.clock.last)))
         self._shared = shared = NodeContext(
             settings, replica, stored.incarnation, Random(seed), stored.journal_seq
@@ -362,6 +365,11 @@ class Node:
         return bool(self._journal_sync.pull.awaited())
 
     @property
+    def is_merge_settling(self) -> bool:
+        """Whether a merge of lots may still change the fill level. Any thread may read this."""
+        return self._shared.is_merge_settling
+
+    @property
     def awaits_first_contact(self) -> bool:
         """Whether this node still waits for its first contact with a configured peer: see
         `FirstContact.is_awaited`."""
@@ -494,6 +502,8 @@ class Node:
         member.beat, member.head, member.leaving = beat.beat, beat.head, beat.leaving
         member.gates, member.is_disk_failing = beat.gates, beat.is_disk_failing
         member.is_commit_overdue = beat.is_commit_overdue
+        if beat.is_commit_overdue or beat.is_disk_failing:
+            self._gates.disk_stalls.note(member.name, now.mono_ms)
         member.sample_clock(beat.wall_ms, now)
         member.is_clock_wrong, member.correction_s = beat.is_clock_wrong, beat.correction_s
         if self._failure_detector.heartbeat(member, beat, now):

@@ -87,6 +87,8 @@ class Signs:
 
     def tick(self, now: Now) -> None:
         """Order the writes and reads that are due. Call this once a second."""
+        if self._shared.is_merge_settling:
+            return
         signs = self._shared.replica.state.metadata.devices.signs
         self._ordered = {it: self._ordered.get(it, _Ordered(None, 0)) for it in signs.values()}
         for name, sign in signs.items():

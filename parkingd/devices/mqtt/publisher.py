@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Callable
 from typing import Final
 
 from parkingd.carpark.device_status.signs import free_on_signs
@@ -74,10 +75,17 @@ class Publisher:
     """This node's part in publishing. It outlives a link, and so resumes in the journal."""
 
     def __init__(
-        self, broker: Broker, topics: Topics, calls: NodeCalls, *, had_plates: bool = False
+        self,
+        broker: Broker,
+        topics: Topics,
+        calls: NodeCalls,
+        is_merge_settling: Callable[[], bool],
+        *,
+        had_plates: bool = False,
     ) -> None:
         """``had_plates``: the former settings published plates."""
         self._had_plates = had_plates
+        self._is_merge_settling = is_merge_settling
         self._broker = broker
         self._topics = topics
         self._call = calls.call_from_thread
@@ -156,7 +164,10 @@ class Publisher:
                 self._events.confirm(event["id"])
         if is_publisher:
             self._declare_offline(link, living)
-            self._publish_changes(link, self._state(list(members)))
+            was_settling = self._is_merge_settling()
+            state = self._state(list(members))
+            if not (was_settling or self._is_merge_settling()):
+                self._publish_changes(link, state)
 
     def _is_ready(self) -> bool:
         return bool(self._ask("status")["ready"])

@@ -61,6 +61,7 @@ class NodeAccess(NamedTuple):
     observe: Callable[[Fact], None]
     pictures: Pictures | None = None
     """The store of pictures. Its methods and ``observe`` are called on the event loop."""
+    is_merge_settling: Callable[[], bool] = lambda: False
 
 
 class MqttService:
@@ -150,7 +151,9 @@ class _Session(threading.Thread):
         self._client_id = f"parkingd{unique.hexdigest()}"  # Some brokers allow 23 characters.
         self._intakes = [CameraIntake(it, node.calls, observe, node.pictures) for it in readers]
         self._publisher = (
-            Publisher(broker, topics, node.calls, had_plates=had_plates) if broker.publish else None
+            Publisher(broker, topics, node.calls, node.is_merge_settling, had_plates=had_plates)
+            if broker.publish
+            else None
         )
 
     @property

@@ -195,6 +195,8 @@ class Journal:
         last_seq: int,
         wall_ms: Callable[[Now], int],
         is_time_agreed: Callable[[], bool],
+        *,
+        is_merge_settling: Callable[[], bool] = lambda: False,
     ) -> None:
         """Continue the journal after ``last_seq``, the highest seq on disk, or 0.
 
@@ -207,6 +209,7 @@ class Journal:
         """The highest seq assigned, durable or not."""
         self._wall_ms = wall_ms
         self._is_time_agreed = is_time_agreed
+        self._is_merge_settling = is_merge_settling
         self._new: list[Occurrence] = []
         self._deferred = self._deferred_until_ms = 0
         """How many of the new lines cause no commit, and until when: see `denial_budget`."""
@@ -508,6 +511,8 @@ class Journal:
             self.note("recounted", now, detail=((MORE, more),))
             self._inside += more
             self._check_occupancy(now)
+        elif not self._replica.has_minted:
+            self._check_overbooking(now)  # A merge may have settled.
 
     def peak(self, wall_ms: int) -> int:
         """The greatest number of cars inside so far in the quarter of an hour of this time."""
@@ -573,8 +578,11 @@ class Journal:
             for plate in sorted(self._conflicts - conflicts):
                 self.note("conflict_settled", now, plate=_unless_erased(plate))
             self._conflicts = set(conflicts)
+        self._check_overbooking(now)
+
+    def _check_overbooking(self, now: Now) -> None:
         excess = self._excess()
-        if self._is_overbooked != (excess > 0):
+        if self._is_overbooked != (excess > 0) and not self._is_merge_settling():
             self._is_overbooked = excess > 0
             spaces = self._replica.state.metadata.spaces
             detail = (("inside", self._replica.state.inside), ("spaces", spaces))

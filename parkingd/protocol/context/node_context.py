@@ -53,8 +53,16 @@ class NodeContext:
         trusted = TimeLowerBound(replica, recorded_ms)
         self.clock = ClusterClock(settings, self.members, trusted, recorded_ms, began_ms)
         self.outbox = Outbox()
+        self.is_merge_settling = False
+        """Two lots are merging, so the cars of one may be compared with the spaces of the other.
+        Meanwhile the journal, the signs and MQTT publish no fill level: see `LotMerge`."""
         self.journal = Journal(
-            replica, settings.name, journal_seq, self.event_time_ms, lambda: self.clock.is_agreed
+            replica,
+            settings.name,
+            journal_seq,
+            self.event_time_ms,
+            lambda: self.clock.is_agreed,
+            is_merge_settling=lambda: self.is_merge_settling,
         )
         self.replies = Replies(replica, self.outbox)
         self.counters: Counter[str] = Counter()

@@ -16,10 +16,10 @@ computes the same plan from the same claims and live members, and carries out it
     step down      the owner stops serving as soon as a greater claim arrives, or a live member's
                    heartbeat names a greater claim that is still in transit
 
-A move waits until the view is stable, the target has been alive for a while, and the gate has not
-moved recently; an orphan never waits. A node claims nothing before its first exchange with a
-member. After a pause long enough for a failover, a node stops serving until it has completed an
-exchange.
+A move waits until the view is stable, the target has been alive for a while and has had no recent
+`disk_stalls`, and the gate has not moved recently; an orphan never waits. A node claims nothing
+before its first exchange with a member. After a pause long enough for a failover, a node stops
+serving until it has completed an exchange.
 
 A claim is not published, and no request is answered under it, before it is on disk. The states of a
 gate are in docs/internals/membership.md#gates.
@@ -43,6 +43,7 @@ from parkingd.core.lot.gates import (
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.cluster.gates.claims import Claims, HeartbeatUpdate, claimant
+from parkingd.protocol.cluster.gates.disk_stalls import DiskStalls
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE
@@ -112,6 +113,7 @@ class GateOwnership:
         """When this node first had a lot, or last began to watch an unknown owner."""
         self._is_polling = False
         self._seen_count = 0
+        self.disk_stalls = DiskStalls()
         self.is_stopped = False
         """This node had a long pause, and serves nothing until it has exchanged with a member."""
         self.is_leaving = False
@@ -535,6 +537,7 @@ class GateOwnership:
             and now.mono_ms - member.beat_ms < UNSERVED_MS + member.pause_ms
             and now.mono_ms - member.alive_since_ms >= shared.settings.young_ms
             and not self._failure_detector.is_flapping(name, now)
+            and not self.disk_stalls.is_held_off(name, now.mono_ms)
         )
 
     def _may_move(self, gate: int, now: Now) -> bool:

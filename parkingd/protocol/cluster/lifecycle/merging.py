@@ -68,6 +68,12 @@ JOINS_MS: Final = 1_000
 """How long a merge waits for the joins of the other lot. If halved, more merges weigh the lots
 without them. If doubled, a value of the lighter lot may be in force for longer."""
 
+SETTLE_MS: Final = 2_000
+"""How long the settings may still change after the events of the other lot have arrived. The nodes
+of that lot need one round trip to write its values again."""
+SETTLE_MS_MAX: Final = 60_000
+"""A merge counts as settled after this time, even if the other lot has disappeared."""
+
 
 class NewReplica(NamedTuple):
     """A replica that is new here, as of the first hello that named it."""
@@ -262,6 +268,8 @@ class LotMerge:
         """The lot as it was before a merge; None unless another lot or an unknown replica appeared
         recently."""
         self._is_postponed = False
+        self._settled_ms: int | None = None
+        """When the merge has settled; None until the events of the other lot have arrived."""
         self._first_lot: bytes | None = None
         self._neutral_until_ms = 0
         """Until when this node leaves merges to the others. A node that meets two lots before it
@@ -282,6 +290,8 @@ class LotMerge:
                 )
         if self._before is not None:
             self._before.on_hello(sender, hello, now)
+            if self._before.is_merging and self._before.since_ms == now.mono_ms:
+                self._shared.is_merge_settling, self._settled_ms = True, None
 
     def _recent(self, now: Now) -> PreMergeState | None:
         before = self._before
@@ -331,9 +341,24 @@ class LotMerge:
         self._warn_of_access(before, now)
 
     def tick(self, now: Now) -> None:
-        """Run `reconcile` again if it was postponed until the joins of the other lot arrive."""
+        """Run `reconcile` again if it was postponed until the joins of the other lot arrive, and
+        check whether the merge has settled."""
         if self._is_postponed:
             self.reconcile(now)
+        if self._shared.is_merge_settling:
+            self._shared.is_merge_settling = self._is_settling(now)
+
+    def _is_settling(self, now: Now) -> bool:
+        before = self._recent(now)
+        if before is None or now.mono_ms - before.since_ms >= SETTLE_MS_MAX:
+            return False
+        context = self._shared.replica.state.context
+        new = before.new_replicas.items()
+        if self._settled_ms is None and all(
+            context.upto(it) >= of.events.upto(it) for it, of in new
+        ):
+            self._settled_ms = now.mono_ms + SETTLE_MS
+        return self._settled_ms is None or now.mono_ms < self._settled_ms
 
     def _warn_of_access(self, before: PreMergeState, now: Now) -> None:
         """Name the tokens and accounts that the other lots have brought."""

@@ -5,11 +5,13 @@ from __future__ import annotations
 import pytest
 
 from parkingd.carpark.device_status.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
-from parkingd.protocol.api.commands import SetMode
+from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import CheckSign, SignOrder
 from parkingd.protocol.api.facts import EndpointChecked
+from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box, Stage
+from tests.support.spare_machines import connect, spare
 from tests.support.timetables import MONDAY, leap, set_hours
 from tests.unit.carpark.device_status.settings import apply
 
@@ -61,6 +63,17 @@ def test_one_node_writes_each_change_and_renews_it_while_the_others_only_read() 
     street.boxes[2].track("A1")
     assert street.writes("street", 1_500) == [(writer, 1)]
     assert street.writes("lamp", READ_MS) == []
+
+
+@pytest.mark.slow
+def test_no_sign_is_written_until_a_merge_has_settled() -> None:
+    street = Street()
+    street.boxes[0].ask(SetSpaces(20, None), Change)
+    spare(street.stage, "spare", 9, SetSpaces(3, None))
+    connect(street.stage)
+    street.stage.pass_ms(100)
+    assert street.writes("street", 1_500) == []
+    assert {value for _, value in street.writes("street", 6_000)} == {17}
 
 
 @pytest.mark.slow

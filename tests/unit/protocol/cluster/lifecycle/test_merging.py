@@ -259,3 +259,35 @@ def test_a_spare_machine_brings_no_timetable_and_ends_no_hold():
     for box in boxes:
         assert [(it.mode, it.mode_until, it.timetable) for it in rows(box).values()] == before
     assert len({status(box).root for box in boxes}) == 1
+
+
+def merged_with_a_new_pod(spaces: int) -> list[Box]:
+    """Ten cars on this many spaces meet a lot that was founded with two spaces and has no car."""
+    stage = Stage()
+    (used,) = stage.found("used", spaces=2)
+    used.ask(SetSpaces(20, None), Change)
+    for number in range(10):
+        used.track(f"KA{number}")
+    used.ask(SetSpaces(spaces, None), Change)
+    new = stage.box("new", 9, spaces=2)
+    stage.partition("new")
+    new.start()
+    stage.pass_ms(6_000)
+    connect(stage)
+    stage.pass_ms(100)
+    assert used.node.is_merge_settling
+    assert new.node.is_merge_settling
+    stage.pass_ms(6_000)
+    assert not used.node.is_merge_settling
+    assert not new.node.is_merge_settling
+    return [used, new]
+
+
+@pytest.mark.parametrize(("spaces", "overbooked"), [(20, []), (5, [5])])
+def test_a_merge_reports_an_overbooking_only_with_the_spaces_that_remain(
+    spaces: int, overbooked: list[int]
+) -> None:
+    for box in merged_with_a_new_pod(spaces):
+        assert box.node.state.metadata.spaces == spaces
+        assert [dict(it.detail)["spaces"] for it in box.lines("overbooked")] == overbooked
+        assert box.lines("overbooking_ended") == []
