@@ -18,6 +18,7 @@ from parkingd.cli.install.machine import ENVIRONMENT, LOCK, SERVICE, property_of
 from parkingd.client import CarPark, Error
 from parkingd.errors import ConfigError
 from parkingd.system.service import SERVICE_CONFIG
+from parkingd.system.start_progress import LOADING
 
 READY_S: Final = 60.0
 POLL_S: Final = 0.25
@@ -75,6 +76,8 @@ def start(control: Path, *, is_joining: bool = False) -> None:
             with contextlib.suppress(Error), connect(control) as park:
                 if park.wait(*conditions, timeout=4 * POLL_S):
                     return
+        elif property_of(SERVICE, "StatusText") == LOADING:  # systemd watches its progress.
+            until_s = time.monotonic() + READY_S
         time.sleep(POLL_S)
     is_late = time.monotonic() >= until_s
     run("journalctl", "--sync", check=False)

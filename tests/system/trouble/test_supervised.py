@@ -14,6 +14,7 @@ from tests.support.harness import COMMAND, Cluster, Daemon
 from tests.support.polling import until
 
 WATCHDOG_USEC = 1_000_000
+STILL_LOADING = {"EXTEND_TIMEOUT_USEC=60000000", "STATUS=loading the record"}
 
 
 class NotifySocket:
@@ -57,7 +58,7 @@ def test_the_daemon_notifies_readiness_with_its_address_then_status_and_watchdog
 ) -> None:
     gary = start(cluster, notified)
     notified.until("READY=1")
-    assert notified.lines()[:2] == [
+    assert [it for it in notified.lines() if it not in STILL_LOADING][:2] == [
         "READY=1",
         f"STATUS=listening on TCP ports {gary.port} and {gary.port + 1}",
     ]
@@ -66,6 +67,32 @@ def test_the_daemon_notifies_readiness_with_its_address_then_status_and_watchdog
         "STATUS=ready; members: 1 alive; gates here: 1, 2, 3, 4 of 4; 1 of 100 spaces taken"
     )
     until(lambda: notified.lines().count("WATCHDOG=1") > 3, "signs of life go on")
+
+
+SLOW_LOAD = """
+import sys, time
+from parkingd.protocol.replica.replica import Replica
+load = Replica._load
+def slow_load(*words):
+    until_s = time.monotonic() + 8
+    while time.monotonic() < until_s:
+        pass
+    load(*words)
+Replica._load = slow_load
+from parkingd.cli.parkingd import main
+sys.exit(main(sys.argv[1:]))
+"""
+
+
+def test_a_slow_load_extends_the_start_timeout_and_is_no_pause(
+    cluster: Cluster, notified: NotifySocket
+) -> None:
+    variables = {"NOTIFY_SOCKET": str(notified.path)}
+    gary = cluster.start("gary", command=(COMMAND[0], "-c", SLOW_LOAD), environment=variables)
+    notified.until("READY=1")
+    assert set(notified.lines()[: notified.lines().index("READY=1")]) == STILL_LOADING
+    gary.wait_for_events("gate_claimed")
+    assert [it for it in gary.events("paused") if it["ms"] >= 8_000] == []
 
 
 def test_a_stalled_daemon_sends_no_watchdog_ping(cluster: Cluster, notified: NotifySocket) -> None:

@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 import parkingd
 from parkingd.cli.install import program
+from parkingd.cli.install import service as installed
 from parkingd.cli.text.confirmation import declines
+from parkingd.errors import ConfigError
 from parkingd.system import service
 from parkingd.system.service import for_service, replaced_python, with_advice_on_flags
+from parkingd.system.start_progress import LOADING
 
 
 @pytest.fixture(autouse=True)
@@ -47,6 +51,25 @@ def test_install_names_both_versions(
     monkeypatch.setattr(parkingd, "__version__", own)
     assert program.announce() == is_older
     assert f"{own} from {sys.prefix} over 0.10.0." in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("loading_s", [0, 300])
+def test_the_timeout_of_install_begins_after_the_record_is_loaded(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, loading_s: int
+) -> None:
+    slept: list[float] = []
+    clock = SimpleNamespace(monotonic=lambda: sum(slept), time=lambda: 0, sleep=slept.append)
+
+    def property_of(_unit: str, name: str) -> str:
+        status = LOADING if clock.monotonic() < loading_s else ""
+        return {"Result": "success", "StatusText": status}[name]
+
+    monkeypatch.setattr(installed, "time", clock)
+    monkeypatch.setattr(installed, "run", lambda *_, **__: "")
+    monkeypatch.setattr(installed, "property_of", property_of)
+    with pytest.raises(ConfigError, match="not ready"):
+        installed.start(tmp_path / "control")
+    assert clock.monotonic() == pytest.approx(loading_s + installed.READY_S, abs=1)
 
 
 @pytest.mark.usefixtures("capfd")

@@ -44,6 +44,7 @@ show*"=ActiveState parkingd-install-guard.service") [ -e guard ] && echo active 
 show*"=ActiveState parkingd.service") is_running && echo active || echo inactive ;;
 show*"=LoadState parkingd.service") [ -e loaded ] && echo loaded || echo not-found ;;
 show*"=Result parkingd.service") [ -e failed ] && echo exit-code || echo success ;;
+show*"=StatusText parkingd.service") echo ;; # The daemon has no NOTIFY_SOCKET here.
 show*"=UnitFileState parkingd.service") [ -e $enabled ] && echo enabled || echo disabled ;;
 *) echo "the stand-in does not know: $*" >&2 && exit 1 ;;
 esac
