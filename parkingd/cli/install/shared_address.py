@@ -75,7 +75,7 @@ def keepalived_conf(address: str, config: Config) -> str:
         raise ConfigError(f"{address} is this machine's own address", "give a free address")
     text = shipped("keepalived.conf")
     if config.api_cert:  # The check for HTTPS is commented out.
-        text = re.sub(r"(?m)^ *script .*\n", "", text).replace("# script ", "script ")
+        text = re.sub(r"(?m)^ *script .*/readyz/.*\n", "", text).replace("# script ", "script ")
     text = re.sub(r"(?m)^ *#.*\n", "", text)
     for example, value in {
         "9745": str(api.port),

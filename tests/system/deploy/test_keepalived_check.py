@@ -14,7 +14,7 @@ from tests.system.net.shared_address import EXAMPLE
 
 
 def check_of(port: socket.socket, deadline_s: float = TIMEOUT_S) -> list[str]:
-    (line,) = re.findall(r'(?m)^ *script "(.*)"', EXAMPLE.read_text())
+    (line,) = re.findall(r'(?m)^ *script "(.*/readyz/.*)"', EXAMPLE.read_text())
     line = line.replace(" 0.7 ", f" {deadline_s} ")
     return shlex.split(line.replace("9745", str(port.getsockname()[1])))
 

@@ -32,10 +32,11 @@ FAULTS: Final = ("kill", "freeze", "cable", "silence", "stop")
 def start_keepalived(
     machine: Machine, files: Path, example: Path = EXAMPLE, **settings: object
 ) -> subprocess.Popen[bytes]:
-    """Run the example with other values for these settings. The log is ``FILES.log``."""
+    """Run the example with other values for the first line of each of these settings. The log is
+    ``FILES.log``."""
     text, config = example.read_text().replace("10.0.0.100", ADDRESS), files.with_suffix(".conf")
     for name, value in settings.items():
-        text = re.sub(rf"(?m)^ +{name} .*", f"{name} {value}", text)
+        text = re.sub(rf"(?m)^ +{name} .*", f"{name} {value}", text, count=1)
     config.write_text(text)
     words = ["keepalived", "-nlDPG", "-f", config, "-p", f"{files}.pid", "-r", f"{files}.vrrp"]
     with files.with_suffix(".log").open("wb") as log:

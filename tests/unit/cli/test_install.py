@@ -61,7 +61,8 @@ def test_keepalived_gets_the_adapter_the_port_and_the_scheme_of_this_node() -> N
 )
 def test_keepalived_gets_exactly_one_check(flags: dict[str, str], target: str) -> None:
     conf = shared_address.keepalived_conf("10.0.5.77", config_of(api="0.0.0.0:8000", **flags))
-    (check,) = (line for line in conf.splitlines() if 'script "' in line)
+    check, *held = (line for line in conf.splitlines() if 'script "' in line)
+    assert [it.split()[3:] for it in held] == [["10.0.5.77", '/proc/net/fib_trie"']] * 2
     assert check.split()[0] == "script"
     assert target in check
     assert "/readyz/cameras?address=10.0.5.77" in check
