@@ -17,7 +17,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "camera": "camera gate-1",
     "cars": 3,
     "command": "set spaces 50",
-    "commit_ms": 80,
+    "commit_ms": 240,
     "count": 2,
     "date": "2027-03-01 12:00 UTC",
     "days": 300,

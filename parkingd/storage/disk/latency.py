@@ -18,9 +18,9 @@ HANG_S: Final = 5.0
 clients. With half, a cheap SD card that stalls for 4 s would cost its node all gates. With double,
 its lane would stay closed for 10 s."""
 
-SLOW_MS: Final = 50
-"""The median commit time above which a disk gets a warning. Every acknowledged entry waits for a
-commit."""
+SLOW_MS: Final = 150
+"""The median commit time above which a disk gets a warning. Up to this time, the node is healthy in
+the sense of docs/internals/promises.md."""
 
 COMMITS_MIN: Final = 16
 COMMITS_MAX: Final = 64

@@ -12,8 +12,8 @@ from parkingd.storage.disk.latency import DiskLatency
     [
         pytest.param([0.3, 0.3], 0, id="too few commits"),
         pytest.param([0.002, 0.002, 0.9] * 30, 0, id="some are slow"),
-        pytest.param([0.002, 0.08, 0.08] * 10, 80, id="most are slow"),
-        pytest.param([0.08] * 200 + [0.002] * 33, 0, id="fast again"),
+        pytest.param([0.002, 0.18, 0.18] * 10, 180, id="most are slow"),
+        pytest.param([0.18] * 200 + [0.002] * 33, 0, id="fast again"),
     ],
 )
 def test_a_disk_is_slow_if_most_of_enough_commits_are(commits_s: list[float], slow_ms: int) -> None:
