@@ -23,7 +23,7 @@ spec:
       automountServiceAccountToken: false
       # A Service called parkingd would set PARKINGD_PORT in every container.
       enableServiceLinks: false
-      # Leaving takes at most ten seconds.
+      # After the five seconds of preStop, leaving takes at most ten.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -63,6 +63,11 @@ spec:
             # A short name: the search domains in the pod's resolv.conf complete it.
             - name: PARKINGD_SRV
               value: _gossip._tcp.parkingd-gossip
+          # Cameras reach a stopping pod until the Service has dropped it, which takes some seconds.
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
           startupProbe:
             httpGet:
               path: /livez
@@ -71,7 +76,8 @@ spec:
             initialDelaySeconds: 1
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 30
+            # A day: the port opens after the record is loaded, and a restart would load it again.
+            failureThreshold: 43200
           livenessProbe:
             httpGet:
               path: /livez

@@ -35,8 +35,6 @@ cluster:
 # car park is founded; later, `parkingd-ctl set` changes the first two. It takes every key and table
 # of the daemon, except those that the chart sets itself. The daemon validates them at its start.
 config:
-  spaces: 100
-  gates: 4
   admission: local
   log_level: info
 

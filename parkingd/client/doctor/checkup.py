@@ -311,7 +311,8 @@ def _backup(readings: Readings) -> Results:
     changed_at = readings["machine"].get("devices_changed")
     if folder is None:
         remedy = (
-            "Give one node --backup-dir DIR; for a service, `parkingd install --backup-dir DIR`."
+            "Give one node --backup-dir DIR; for a service, `parkingd install --backup-dir DIR`; "
+            "for a pod, the key `backup_dir`."
         )
         yield NOTE, "no_backup_dir", "this node makes no daily backups", remedy
     elif not times:

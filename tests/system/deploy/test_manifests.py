@@ -214,7 +214,7 @@ def test_liveness_and_readiness_are_separate_probes_on_the_named_port(
         "liveness": ("/livez", "ops"),
         "readiness": ("/readyz", "ops"),
     }
-    assert "lifecycle" not in container
+    assert container["lifecycle"] == {"preStop": {"exec": {"command": ["sleep", "5"]}}}
     assert {port["name"]: port["containerPort"] for port in container["ports"]} == {
         "gossip": 7744,
         "events": 7745,

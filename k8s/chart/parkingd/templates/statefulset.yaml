@@ -126,6 +126,10 @@ spec:
               value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
             {{- end }}
             {{- end }}
+          lifecycle:
+            preStop:
+              exec:
+                command: [sleep, "5"]
           startupProbe:
             httpGet:
               path: /livez
@@ -133,7 +137,7 @@ spec:
             initialDelaySeconds: 1
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 30
+            failureThreshold: 43200
           livenessProbe:
             httpGet:
               path: /livez

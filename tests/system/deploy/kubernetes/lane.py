@@ -6,12 +6,14 @@ The camera, the stand-in relay and the attendant have addresses outside the clus
 from __future__ import annotations
 
 import json
+import random
 import ssl
+import string
 import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import ClassVar, Final
+from typing import Any, ClassVar, Final
 
 from parkingd.testing import Received, StandInRelay
 from tests.support.http import NO_RESPONSE, fetch, json_headers
@@ -33,6 +35,7 @@ from tests.system.deploy.kubernetes.procedures import (
 MOVE, LANE, OFFICE = (
     ("helm.md", heading) for heading in ("Move from kustomize", "A lane", "The office")
 )
+CAMERA_PAUSE_S: Final = 0.2
 RELAY: Final = "192.168.10.21"
 CERTIFICATE: Final = (
     "openssl req -x509 -newkey rsa:2048 -nodes -keyout tls.key -out tls.crt -subj /CN=parking "
@@ -64,9 +67,9 @@ class LaneProcedures(Procedures):
         self._opened_for: set[str] = set()
         self._token = ""
         self.steps += (
-            self._move_to_helm, self._real_lane, self._delete_the_owner, self._office,
-            self._own_certificate, self._notify, self._misspell_a_key, self._install_at_a_site,
-            self._lose_its_machine,
+            self._move_to_helm, self._real_lane, self._roll_out, self._delete_the_owner,
+            self._office, self._own_certificate, self._notify, self._misspell_a_key,
+            self._install_at_a_site, self._lose_its_machine,
         )  # fmt: skip
 
     def run(self) -> None:
@@ -88,6 +91,36 @@ class LaneProcedures(Procedures):
         # A network policy can admit the camera only if its address survives the Service.
         until(lambda: CAMERA in json.dumps(ask("parkingd-0", "cameras")), "the camera is listed")
         self._token = self._exec("parkingd-ctl", "token", "add", "second-camera", "lane")
+
+    def _roll_out(self) -> None:
+        """A camera that posts each plate only once loses none while all pods are replaced."""
+        self._exec("parkingd-ctl", "set", "spaces", "5000")
+        plates: list[str] = []
+        failures: list[Exception] = []
+        ended = threading.Event()
+
+        def post_plates() -> None:
+            while not ended.wait(CAMERA_PAUSE_S):
+                plates.append(plate := "".join(random.choices(string.ascii_uppercase, k=10)))
+                try:
+                    assert self._post(plate)["decision"] == "admitted"
+                except (*NO_RESPONSE, AssertionError) as error:
+                    failures.append(error)
+
+        camera = threading.Thread(target=post_plates)
+        camera.start()
+        try:
+            self._manual.type(f"kubectl -n parking rollout restart statefulset/parkingd\n{ROLLOUT}")
+        finally:
+            ended.set()
+            camera.join()
+        print(f"   {len(failures)} of {len(plates)} plates were not taken", flush=True)
+        assert plates
+        assert failures == []
+        self._cars.update(plates)
+        self._holds(3, self._cars)
+        self._opened_for.clear()
+        self._pulses.clear()
 
     def _delete_the_owner(self) -> None:
         owner = self._owner()
@@ -161,16 +194,18 @@ class LaneProcedures(Procedures):
         self._manual.follow(INSTALL, 0, ("helm install", spread))
         self._real_lane()
 
+    def _post(self, plate: str, tls: ssl.SSLContext | None = None) -> dict[str, Any]:
+        body, headers = {"plate": plate, "id": plate}, json_headers(self._token)
+        response = fetch(API_SERVICE, "/v1/gates/1/plates", body, headers, tls=tls, connect_s=1)
+        return response.checked().body
+
     def _drive_in(self, plate: str, tls: ssl.SSLContext | None = None) -> None:
         """Post a plate, and repeat it as a camera does until a node takes it."""
         failures: list[Exception] = []
 
         def is_taken() -> bool:
-            body, headers = {"plate": plate, "id": plate}, json_headers(self._token)
             try:
-                fetch(
-                    API_SERVICE, "/v1/gates/1/plates", body, headers, tls=tls, connect_s=1
-                ).checked()
+                self._post(plate, tls)
             except NO_RESPONSE as error:
                 failures.append(error)
                 return False

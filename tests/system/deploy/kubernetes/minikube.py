@@ -2,7 +2,7 @@
 
 - `image build` exits with status 0 although the build has failed, and the image is on one machine.
 - After `stop` and `start`, the provisioner ignores the volumes that it made before (`volumes`).
-- No Service has an external address until `tunnel` runs.
+- No Service has an external address until `tunnel` runs, and `stop` ends the tunnel.
 
 The image of this tree was built before the cluster started, so a build only tags it. The build
 fails if the clone's Dockerfile is not that of this tree.
@@ -65,6 +65,7 @@ class Minikube:
             case ["stop"]:
                 self._cluster.power_off(FIRST)
                 self._is_stopped = True
+                self.balancer.is_running = False
             case ["delete"]:
                 self._delete()
             case ["tunnel"]:

@@ -66,7 +66,8 @@ class Operations(Procedures):
         super().__init__(cluster, folder)
         self.steps += (
             self._look_inside, self._restart, self._fail_to_build, self._upgrade, self._scale,
-            self._back_up, self._lose_a_volume, self._take_away, self._add_a_machine,
+            self._back_up, self._restore, self._lose_a_volume, self._take_away,
+            self._add_a_machine,
             self._stop_and_start, self._delete_the_namespace, self._reset, self._import_at_a_site,
             self._drain, self._lose_a_pod, self._strangers, self._helm_4, self._helm_3,
         )  # fmt: skip
@@ -108,13 +109,25 @@ class Operations(Procedures):
         return {claim["metadata"]["name"] for claim in self._cluster.api.items(CLAIMS)}
 
     def _back_up(self) -> None:
+        self._exec("parkingd-ctl", "list", "add", "TICKET1")
         for block in (0, 1):
             self._manual.follow(BACKUP, block)
             with closing(sqlite3.connect(self._manual.clone / "parkingd-0.db")) as backup:
                 assert backup.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
                 assert backup.execute("SELECT name FROM sqlite_master").fetchall()
-        self._manual.follow(BACKUP, 2)
+        self._manual.follow(BACKUP, 3)
         assert "ABC123" in (self._manual.clone / "cars.csv").read_text()
+
+    def _restore(self) -> None:
+        """The backup brings back its cars, tickets and devices, and nothing that came later."""
+        self._exec("parkingd-ctl", "track", "LATER1", "2")
+        self._exec("parkingd-ctl", "list", "remove", "TICKET1")
+        self._holds(3, self._load.inside | self._cars | {"LATER1"})
+        self._manual.follow(BACKUP, 2)
+        self._holds(3, self._load.inside | self._cars)
+        other = "kubectl -n parking exec parkingd-2 -- parkingd-ctl"
+        assert "LATER1" not in self._manual.type(f"{other} vehicles")
+        assert_shown(self._manual.type(f"{other} list\n{other} devices"), "TICKET1", "relay")
 
     def _lose_a_volume(self) -> None:
         before = self._volume("data-parkingd-1")
@@ -160,12 +173,13 @@ class Operations(Procedures):
     def _stop_and_start(self) -> None:
         before = ask("parkingd-0", "status")["incarnation"]
         self._manual.follow(RESET)
+        self._manual.follow(LANE, 1)
         self._holds(3, self._load.inside | self._cars)
         assert ask("parkingd-0", "status")["incarnation"] != before
 
     def _delete_the_namespace(self) -> None:
         """As the page says, this is no reset: the old cars return in a new car park."""
-        self._manual.follow(BACKUP, 2)
+        self._manual.follow(BACKUP, 3)
         self._manual.type("kubectl delete namespace parking")
         self._manual.follow(START)
         self._holds(3, self._load.inside | self._cars)
@@ -182,7 +196,7 @@ class Operations(Procedures):
         """Every volume is lost, so only the export of the cars remains."""
         self._move_to_a_site()
         self._start()
-        self._manual.follow(BACKUP, 3)
+        self._manual.follow(BACKUP, 4)
         self._holds(3, self._load.inside | self._cars)
 
     def _drain(self) -> None:

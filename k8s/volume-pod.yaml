@@ -1,0 +1,38 @@
+# A temporary pod that opens the volume of one stopped node. operations.md fills in the image and
+# the claim, to restore a backup.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: parkingd-volume
+  namespace: parking
+spec:
+  automountServiceAccountToken: false
+  restartPolicy: Never
+  terminationGracePeriodSeconds: 1
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 10001
+    runAsGroup: 10001
+    fsGroup: 10001
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  containers:
+    - name: shell
+      image: IMAGE
+      imagePullPolicy: IfNotPresent
+      command: [sleep, "3600"]
+      workingDir: /var/lib/parkingd
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities:
+          drop:
+            - ALL
+      volumeMounts:
+        - name: data
+          mountPath: /var/lib/parkingd
+  volumes:
+    - name: data
+      persistentVolumeClaim:
+        claimName: CLAIM
