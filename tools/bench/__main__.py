@@ -56,6 +56,7 @@ from tools.bench import (
 from tools.bench.drivers import row as drivers
 from tools.bench.figures import BenchError, Figure, Unavailable, table
 from tools.bench.processes import Lot
+from tools.bench.small_machine import row as small_machine
 from tools.bench.versions import TREE, VERSIONS, use
 
 Measure = Callable[..., list[Figure]]
@@ -86,6 +87,7 @@ ROWS: Final[dict[str, Measure]] = {
     "lanebusy": lane.measure_busy,
     "lanefaults": lane.measure_faults,
     "drivers": drivers.measure,
+    "smallmachine": small_machine.measure,
     "address": shared_address.measure,
     "month": month.measure,
     "monthsize": month.measure_size,
@@ -131,6 +133,7 @@ PAIRED: Final = (
     "startcpu",
     "checkcpu",
     "drivers",
+    "smallmachine",
 )
 """The rows that can measure a released version, for a comparison on the same machine."""
 
@@ -147,8 +150,8 @@ def main() -> int:
     Lot.directory, Lot.profile = args.directory, args.profile
     if args.profile is not None:
         args.profile.mkdir(parents=True, exist_ok=True)
+    use(args.release or TREE)
     if args.release is not None:
-        use(args.release)
         print(f"daemons        version {args.release}")
     here = machine.describe(args.directory)
     print(machine.text(here), end="\n\n", flush=True)

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 import shutil
-import subprocess
 import time
 from contextlib import ExitStack, closing
-from pathlib import Path
 from typing import Final
 
 from tests.support.polling import until
@@ -15,6 +13,7 @@ from tests.system.net.network import Network, refusal
 from tests.system.net.shared_address import TOKEN, start_keepalived
 from tools.bench.figures import Figure, Unavailable
 from tools.bench.processes import Lot, cpu_s, processor_s
+from tools.bench.versions import keepalived_configuration
 
 STARTS: Final = {
     "without ports": (),
@@ -63,7 +62,7 @@ def _shares(duration_s: float) -> tuple[float, ...]:
         tokens.write_text(f"lane {TOKEN}\n")
         lot.flags = ("--api=0.0.0.0:9745", f"--api-tokens={tokens}")
         node = lot.start("ann", machine=machine)
-        cleanup.callback(terminate, start_keepalived(machine, files, _shipped_configuration()))
+        cleanup.callback(terminate, start_keepalived(machine, files, keepalived_configuration()))
         until(lambda: "MASTER STATE" in files.with_suffix(".log").read_text(), "the check passes")
         checker = int(files.with_suffix(".vrrp").read_text())
 
@@ -74,11 +73,3 @@ def _shares(duration_s: float) -> tuple[float, ...]:
         time.sleep(duration_s)
         pairs = zip(before, used_s(), strict=True)
         return tuple(100 * (end - start) / duration_s for start, end in pairs)
-
-
-def _shipped_configuration() -> Path:
-    program = "import parkingd; print(*parkingd.__path__)"
-    package = subprocess.check_output([*Lot.python, "-c", program], text=True).strip()
-    for path in Path(package).rglob("keepalived.conf"):
-        return path
-    raise Unavailable("this version installs no keepalived")

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from tests.system.upgrade.release import COMMITS, installed
+from tools.bench.figures import Unavailable
 from tools.bench.processes import Lot
 
 TREE: Final = "tree"
@@ -31,6 +32,21 @@ def use(version: str) -> None:
         Lot.release, Lot.python = None, (sys.executable,)
     else:
         Lot.release, Lot.python = version, (_install(version), "-P")
+    # A daemon that compiles its modules needs more time and memory.
+    subprocess.run([*Lot.python, "-m", "compileall", "-q", _package()], check=True)
+
+
+def _package() -> Path:
+    """The folder of the package of the version in use."""
+    program = "import parkingd; print(*parkingd.__path__)"
+    return Path(subprocess.check_output([*Lot.python, "-c", program], text=True).strip())
+
+
+def keepalived_configuration() -> Path:
+    """The configuration of keepalived that the version in use ships."""
+    for path in _package().rglob("keepalived.conf"):
+        return path
+    raise Unavailable("this version installs no keepalived")
 
 
 @cache
@@ -39,8 +55,6 @@ def _install(release: str) -> str:
     folder = Path(tempfile.mkdtemp(prefix="pkb-release"))
     atexit.register(shutil.rmtree, folder)
     python = installed(release, folder).python
-    # A daemon that compiles its modules needs more time and memory.
-    subprocess.run([python, "-m", "compileall", "-q", folder / "source/parkingd"], check=True)
     script = Path(python).with_name("parkingd-ctl")
     script.write_text(CTL_SCRIPT.format(python=python))
     script.chmod(0o755)

@@ -1,0 +1,1 @@
+"""The row ``smallmachine``: two used nodes with a slow processor and a cheap memory card."""
