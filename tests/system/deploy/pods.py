@@ -51,6 +51,10 @@ class Pods:
         self._cookie = self._folder / "cookie"
         self._cookie.write_text("a cookie for tests only\n")
         self._cookie.chmod(0o444)
+        # Not `--dns`: Docker's own resolver may refuse to forward queries from an internal network.
+        self._resolver = self._folder / "resolv.conf"
+        self._resolver.write_text(f"nameserver {NAME_SERVER}\n")
+        self._resolver.chmod(0o444)
         self._publish()
         self.container(
             f"{self.prefix}-names", "--ip", NAME_SERVER, "--user=0", "--no-healthcheck",
@@ -96,11 +100,12 @@ class Pods:
         }
         self.container(
             name,
-            "--hostname", pod, "--dns", NAME_SERVER, "--user", USER,
+            "--hostname", pod, "--user", USER,
             "--read-only", "--cap-drop=ALL", "--security-opt=no-new-privileges",
             "--memory=128m", "--pids-limit=64",
             "--tmpfs", "/run/parkingd",
             "--volume", f"{volume}:/var/lib/parkingd",
+            "--volume", f"{self._resolver}:/etc/resolv.conf:ro",
             "--volume", f"{self._cookie}:/etc/parkingd-cookie/cookie:ro",
             *(word for key, value in settings.items() for word in ("--env", f"{key}={value}")),
             *flags,
