@@ -12,7 +12,7 @@ from operator import itemgetter
 from typing import Any
 
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
-from parkingd.cli.session.ctl_session import EXIT_DONE, Session
+from parkingd.cli.session.ctl_session import EXIT_DONE, Session, exit_status, report
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.list_changes import change_lines
 from parkingd.cli.text.times import duration_s, local_time, parse_end, parse_start, parse_time
@@ -153,7 +153,12 @@ def _import(session: Session) -> int:
     )
     with open_file(given.file) as source:
         size_of(source)
-        known = KnownList(source, options, now_ms)
+        try:
+            known = KnownList(source, options, now_ms)
+        except UsageError as error:
+            refusal = Trouble(ErrorCode.USAGE, str(error), error.hint)
+            report(session.err, session.wants_json, refusal, is_whole=True)
+            return exit_status(refusal.code)
     present = session.call_batch("list", {})
     trouble = present if isinstance(present, Trouble) else None
     entries = [] if isinstance(present, Trouble) else present["items"]
@@ -165,7 +170,7 @@ def _import(session: Session) -> int:
         trouble = None
     if not session.wants_json:
         _print_format(session, known)
-        session.warn(warnings, _column_hints(known))
+        session.warn(warnings, _column_hints(known), is_whole=True)
         for line in change_lines(summary) if summary else ():
             print(message(line), file=session.err)
     tally = Tally()

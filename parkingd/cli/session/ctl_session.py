@@ -332,15 +332,18 @@ class Session:
             return True
         return self.out.isatty() and self._environ.get("TERM") != "dumb"
 
-    def warn(self, warnings: Iterable[str], remedies: Iterable[str] = ()) -> None:
-        """Write warnings to standard error, each with its remedy if it has one."""
+    def warn(
+        self, warnings: Iterable[str], remedies: Iterable[str] = (), *, is_whole: bool = False
+    ) -> None:
+        """Write warnings to standard error, each with its remedy if it has one. For ``is_whole``,
+        see `message`."""
         hints = iter(remedies)
         for warning in warnings:
             text = self.with_target(_WARNING_TEXTS.get(warning, warning))
             hint = next(hints, "")
-            print(f"{PROGRAM}: warning: {message(text)}", file=self.err)
+            print(f"{PROGRAM}: warning: {message(text, is_whole=is_whole)}", file=self.err)
             if hint:
-                print(f"  {message(self.with_target(hint))}", file=self.err)
+                print(f"  {message(self.with_target(hint), is_whole=is_whole)}", file=self.err)
 
     def note(self, code: str, text: str, hint: str = "") -> None:
         """Write an informational message to standard error; with JSON output, as one object."""
@@ -407,17 +410,19 @@ def exit_status(code: str) -> int:
     return _EXIT_OF_CODE.get(code, EXIT_REFUSED)
 
 
-def report(err: TextIO, as_object: bool, trouble: Trouble) -> None:
-    """Write an error to standard error, as text or as one JSON object."""
+def report(err: TextIO, as_object: bool, trouble: Trouble, *, is_whole: bool = False) -> None:
+    """Write an error to standard error, as text or as one JSON object. For ``is_whole``, see
+    `message`."""
     trouble = trouble._replace(reason=masked(trouble.reason), hint=masked(trouble.hint))
     if as_object:
-        reason = "\n".join(map(shortened, trouble.reason.splitlines()))
+        lines = trouble.reason.splitlines()
+        reason = "\n".join(lines if is_whole else map(shortened, lines))
         body = {"code": trouble.code, "reason": reason, "hint": trouble.hint}
         print(as_json(local_document("Error", body, trouble.node)), file=err)
         return
-    print(f"{PROGRAM}: {message(trouble.reason)}", file=err)
-    if trouble.hint:
-        print(f"  {message(trouble.hint)}", file=err)
+    print(f"{PROGRAM}: {message(trouble.reason, is_whole=is_whole)}", file=err)
+    for line in message(trouble.hint, is_whole=is_whole).splitlines():
+        print(f"  {line}", file=err)
 
 
 def _output(args: Namespace, environ: Mapping[str, str], terminal: bool) -> str:

@@ -13,9 +13,11 @@ LINE_LETTERS_MAX: Final = 400
 """The maximum length of a line in a message: enough for a sentence with a long path."""
 
 
-def message(text: str) -> str:
-    """An error or warning for a terminal: printable, with very long lines shortened."""
-    return "\n".join(shortened(printable(line)) for line in text.splitlines())
+def message(text: str, *, is_whole: bool = False) -> str:
+    """An error or warning for a terminal: printable, with very long lines shortened. ``is_whole``:
+    the user needs all of it, so no line is shortened."""
+    lines = map(printable, text.splitlines())
+    return "\n".join(lines if is_whole else map(shortened, lines))
 
 
 def shortened(line: str) -> str:

@@ -214,6 +214,8 @@ class CarList:
     def blocks(self) -> Iterator[Iterable[AnyRow]]:
         """Every row of the file, in blocks of some hundred."""
         self._warnings = {}
+        for line, cells in self._records.above.items():
+            self._warn(line, _NOT_CARS, f" ({' '.join(cells)[:40]!r})")
         _, _, gate, choices = self._options
         gate_of = lru_cache(VALUES_MAX)(lambda text: self._gate(text or str(gate or "")))
         readers = {

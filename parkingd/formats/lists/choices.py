@@ -23,7 +23,8 @@ IGNORE: Final = "ignore"
 word."""
 JOINED: Final = {"holder": " ", "reason": ", "}
 """The fields whose cells in several columns become one text, and what joins them."""
-WORDS_SHOWN_MAX: Final = 6
+FEW_WORDS_MAX: Final = 12
+"""A column with more distinct words is free text. A question shows this many."""
 
 _NEEDS_NO_ESCAPE: Final = re.compile(r'[^"$`\\!]*')
 
@@ -102,6 +103,11 @@ class Choices(NamedTuple):
     def column_names(self) -> set[str]:
         """The `folded` names of the columns that are not chosen by number."""
         return {folded(column) for _, column in self.columns if not column.isdecimal()}
+
+    @property
+    def teach_denial(self) -> bool:
+        """Whether a flag explains how the file blocks cars."""
+        return "deny" in dict(self.words).values() or "blocked" in dict(self.columns)
 
     def fields(self, names: Sequence[str]) -> dict[int, str]:
         """The chosen field, or `IGNORE`, by column index. Omits columns that ``names`` lacks."""
@@ -192,12 +198,19 @@ class UnclearList(UsageError):
     """A refusal with the possible answers, for a caller that can ask its user."""
 
     def __init__(
-        self, message: str, hint: str, answers: Iterable[Answer], column: str | None = None
+        self,
+        message: str,
+        hint: str,
+        answers: Iterable[Answer],
+        column: str | None = None,
+        values: Sequence[str] = (),
     ) -> None:
         super().__init__(message, hint)
         self.answers = tuple(answers)
         self.column = column
-        """The column of the unclear word, if the question is about one."""
+        """The column of the unclear word or of ``values``, if the question has such cells."""
+        self.values = values
+        """Some cells that are not understood, and so limit no car."""
         self.header: Sequence[ShownColumn] = ()
         """All columns of the file, as far as they are understood."""
 
@@ -219,9 +232,9 @@ def unclear_words(
 ) -> UnclearList:
     """The refusal of a list with unknown words in a decisive column. ``lines``: the first line of
     each word. ``is_chosen``: the column has a flag, so it cannot get another."""
-    words = list(lines)[:WORDS_SHOWN_MAX]
+    words = list(lines)[:FEW_WORDS_MAX]
     shown = ", ".join(f"{word[:60]!r} (line {lines[word]})" for word in words)
-    shown += " and more" if len(lines) > len(words) else ""
+    shown += f" and {len(lines) - len(words)} more" if len(lines) > len(words) else ""
     flags = " or ".join(word_flag(words[0], meaning) for meaning in known.meanings)
     answers = [Answer(None, words[0], meaning) for meaning in (*known.meanings, IGNORE)]
     hint = f"say what each word means, as in {flags} (={IGNORE} skips its rows)"

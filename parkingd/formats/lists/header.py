@@ -2,7 +2,7 @@
 
 A header has a known name for the plates, or it stands above the first car and has words where the
 rows below it have plates, tags or numbers. Of several such rows, the one with the most names is the
-header, and the rows above it are a title.
+header, and the rows above it are a title. The search ends at the cars of a header.
 
 Invariant: no flag turns a header into a row, or a row with a car into a header. The names of the
 other columns would be lost, and with them the blocks and the exits.
@@ -14,16 +14,21 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import Enum, auto
 from functools import lru_cache
+from itertools import zip_longest
 from typing import Final, NamedTuple
 
 from parkingd.formats.lists.access_words import NO, YES, codes_of
 from parkingd.formats.lists.choices import folded
 from parkingd.formats.lists.column_names import INWARD, OUTWARD, Columns, name_of, plain
 from parkingd.formats.lists.column_values import is_dated, is_empty
-from parkingd.formats.lists.known_cells import stands_for_no_plate
+from parkingd.formats.lists.known_cells import is_whole_plate, stands_for_no_plate
 from parkingd.formats.lists.known_names import is_known_name, split_name, split_number
 from parkingd.formats.lists.plate_cells import is_error
 
+HEADER_ROWS_MAX: Final = 30
+"""The header must be among this many first rows."""
+
+_TWO_DIGITS: Final = re.compile(r"\d\D*\d")
 _WORD: Final = re.compile(r"[^\W\d_]{3,}")
 _YEAR: Final = re.compile(r"\b20\d\d\b")
 _AMBIGUOUS_LENGTH_MAX: Final = 3
@@ -77,6 +82,26 @@ def find_header(
     return None if best is None else Header(best.line, tuple(best.names))
 
 
+def later_header(
+    cells: Sequence[str], header: Sequence[str], below: Iterable[Sequence[str]]
+) -> tuple[str, ...] | None:
+    """The names of a further table, if this row below ``header`` names the plates of the rows
+    ``below`` it. If the plates stay in their column, an empty cell keeps the name above it."""
+    if any(map(_TWO_DIGITS.search, cells)):
+        return None
+    found, earlier = Columns.of(cells), Columns.of(header)
+    is_repeated = [text and text in header for text in cells]
+    if not (found or any(is_repeated)):
+        return None
+    row = _Row(0, cells, list(enumerate(below, 1)))
+    for cell in row.above_cars:
+        is_name = is_repeated[cell.place] or (found and found.plate == cell.place)
+        if is_name and not cell.recurs and (cell.kind is _Kind.TEXT or row.known_count > 1):
+            keeps = header if earlier and earlier.plate == cell.place else ()
+            return tuple(new or old for new, old in zip_longest(cells, keeps, fillvalue=""))
+    return None
+
+
 def has_car(cells: Sequence[str]) -> bool:
     """Whether a cell of this row looks like a plate or a tag."""
     return any(_kind(it) in _CARS for it in cells)
@@ -89,11 +114,15 @@ def is_title(cells: Sequence[str]) -> bool:
 
 def _candidates(table: Sequence[_Row]) -> Iterator[_Row]:
     data_width = 0
-    for row in table:
+    last: _Row | None = None
+    for at, row in enumerate(table):
+        if last and last.has_cars_in(table[at : at + 2]):
+            return
         # Above known names, a narrower row is a title even if it has a code.
         is_above_data = not data_width or (row.known_count > 0 and row.width > data_width)
         if not row.has_data():
             if row.names_plates or (is_above_data and row.has_names()):
+                last = row
                 yield row
         elif not row.may_be_title():
             data_width = max(data_width, len(row.names))
@@ -102,8 +131,8 @@ def _candidates(table: Sequence[_Row]) -> Iterator[_Row]:
 class _Cell:
     """A cell, and what its column has below it."""
 
-    def __init__(self, text: str, below: Sequence[str]) -> None:
-        self.text, self.kind = text, _kind(text)
+    def __init__(self, place: int, text: str, below: Sequence[str]) -> None:
+        self.place, self.text, self.kind = place, text, _kind(text)
         self.kinds_below = set(map(_kind, below))
         self.stem, number = split_number(text)
         self.recurs = any(
@@ -130,7 +159,7 @@ class _Row:
         self._is_adjacent = bool(below) and below[0][0] == line + 1
         self._below = [cells for _, cells in below if cells != names]
         self._cells = [
-            _Cell(text, [it[place] for it in self._below if place < len(it)])
+            _Cell(place, text, [it[place] for it in self._below if place < len(it)])
             for place, text in enumerate(names[:_COLUMNS_MAX])
             if _kind(text) is not _Kind.EMPTY
         ]
@@ -138,6 +167,7 @@ class _Row:
         self.known_count = len({it.text for it in self._cells if it.is_known})
         self.above_cars = [it for it in self._cells if it.kinds_below & _CARS]
         found = Columns.of(names)
+        self._plate_place = found.plate if found else None
         name = names[found.plate] if found else ""
         is_above_cars = any(it.text == name for it in self.above_cars)
         self.names_plates = bool(name) and (
@@ -151,6 +181,16 @@ class _Row:
         has_name = any(folded(it) in names for it in self.names)
         return has_name and all(it.kind is not _Kind.CODE for it in self.above_cars)
 
+    def has_cars_in(self, rows: Sequence[_Row]) -> bool:
+        """Whether these two rows are cars of this header, and not part of a title. Below a name for
+        the plates, the first row is enough."""
+        for cell in self.above_cars:
+            texts = ("".join(it.names[cell.place : cell.place + 1]) for it in rows)
+            are_cars = [_kind(it) is _Kind.CODE and is_whole_plate(it) for it in texts]
+            if are_cars[0] and (cell.place == self._plate_place or are_cars == [True, True]):
+                return self.width > 1 or rows[0].width == 1
+        return False
+
     def score(self) -> tuple[int, ...]:
         """The greater, the more likely it is the header."""
         is_text = any(it.kind is _Kind.TEXT for it in self.above_cars)
@@ -162,7 +202,8 @@ class _Row:
         """Whether its cells are of the kinds that the rows below it have."""
         if self.names_plates:
             has_gate = len(self.names) > 1 and self.names[1].isdecimal() and len(self.names[1]) < 4
-            has_code = any(it.kind is _Kind.CODE for it in self.above_cars)
+            cars = self.above_cars if self._below else self._cells
+            has_code = any(it.kind is _Kind.CODE for it in cars)
             is_certain = any(it.kind is _Kind.TEXT and name_of(it.text) for it in self.above_cars)
             return (has_gate or has_code) and not is_certain and self.known_count < 2
         return any(map(self._is_data, self._cells))

@@ -76,6 +76,8 @@ def detect_access(column: Column, field: str | None, *, is_chosen: bool) -> Colu
         meaning = access_of(letters, is_about_access=is_decisive or is_group)
         if is_text and meaning is Access.ALLOW:
             return Access.NOTHING
+        if is_text and field == "holder" and meaning is Access.DENY:
+            return Access.DOUBTFUL  # Some words of denial are also names.
         if meaning is not Access.UNCLEAR or is_decisive:
             return meaning
         if is_error(word) and has_only_access_words and values:

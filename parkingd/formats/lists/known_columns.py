@@ -10,7 +10,7 @@ from collections.abc import Collection, Sequence
 from typing import Final
 
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, unescape_formula
-from parkingd.formats.lists.access_words import Access, codes_of
+from parkingd.formats.lists.access_words import Access, access_of, codes_of
 from parkingd.formats.lists.choices import IGNORE, JOINED, Choices
 from parkingd.formats.lists.column_names import Name, name_of, plain, words_of
 from parkingd.formats.lists.known_access import ACCESS_FIELDS, apply_words, detect_access
@@ -49,6 +49,7 @@ class Layout:
         chosen = choices.fields([column.name for column in columns])
         self.chosen = {columns[index]: field for index, field in chosen.items()}
         self.columns = [it for it in columns if it.name or it.words or it in self.chosen]
+        self.has_header = any(it.name for it in columns)
         words = {column.name: set(column.words) for column in columns}
         self.is_export = words.keys() >= _EXPORTED and words["access"] <= {"allow", "deny"}
         """Whether ``list export`` wrote the table, so that no cell needs a guess."""
@@ -95,6 +96,15 @@ class Layout:
         if codes_of(*split_name(column.name)).get("yes") is Access.DENY and column in self.access:
             return "blocked"
         return self.fields.get(column, "access" if column in self.access else IGNORE)
+
+    def unknown_words(self, column: Column) -> list[str]:
+        """The cells that say nothing known about access, in a column that need not be about it."""
+        if column not in self.detected or self.detected[column].is_decisive:
+            return []
+        meanings = self.access.get(column, {})
+        words = (it for it in column.words if meanings.get(it, Access.NOTHING) is Access.NOTHING)
+        unknown = (it for it in words if access_of(it, is_about_access=False) is Access.UNCLEAR)
+        return [it for it in unknown if not is_blank(it)]
 
     def guess_holder(self) -> None:
         """If no column is read as the holder yet, choose the columns whose names suggest one."""

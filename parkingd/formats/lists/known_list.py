@@ -11,8 +11,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Sequence
-from itertools import islice
+from collections.abc import Generator, Iterator, Sequence
 from typing import IO, Final, NamedTuple
 
 from parkingd.core.cars.tickets import Ticket
@@ -43,10 +42,8 @@ from parkingd.formats.lists.choices import (
     unclear_words,
     word_flag,
 )
-from parkingd.formats.lists.column_names import is_total, names_of, plain
+from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.column_values import is_empty
-from parkingd.formats.lists.header import is_title
-from parkingd.formats.lists.json_objects import ObjectArray
 from parkingd.formats.lists.known_cells import (
     could_be_several,
     has_more_than_a_plate,
@@ -59,15 +56,14 @@ from parkingd.formats.lists.known_cells import (
 from parkingd.formats.lists.known_columns import Layout
 from parkingd.formats.lists.known_names import is_known_name
 from parkingd.formats.lists.known_questions import advice, bare_lines, doubts, guesses, questions
+from parkingd.formats.lists.known_tables import Tables, too_long
 from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records
 from parkingd.formats.lists.plate_cells import (
     BadPlate,
     error_reason,
     is_error,
-    looks_like_plate,
     read_plate,
-    tidy,
 )
 from parkingd.formats.lists.records import BadRow, Record, SkippedRow, shortened
 from parkingd.formats.lists.separated import SeparatedText
@@ -75,12 +71,11 @@ from parkingd.formats.lists.table_column import Column, columns_of, is_blank
 from parkingd.formats.lists.workbook import Workbook
 from parkingd.protocol.values.limits import LISTED_MAX, TEXT_LENGTH_MAX
 
-ROWS_MAX: Final = 3 * LISTED_MAX
-"""The maximum number of rows in a file. A full list has two periods for each plate, and a file may
-also have rows to leave out."""
 NO_CAR: Final = Coded("the row has no car", "no_car")
 PLATE_MISSING: Final = Coded("the plate is missing", "plate_missing")
 
+_NO_PLATE_KEY: Final = "no plate: it has no such key"
+_NO_PLATE_COLUMN: Final = "no plate: name the plates of its header with --column plate=COLUMN"
 _EXAMPLE_LENGTH_MAX: Final = 40
 _NO_LIMIT: Final = names_of(
     "unlimited permanent forever never always indefinite no_expiry no_limit open",
@@ -166,35 +161,26 @@ class KnownList:
         """By line, the holder and the cells of each row that has no car."""
         self.taught_lines: set[int] = set()
         """The lines that allow their cars only by the user's explanation."""
-        self.remarks: dict[int, str] = {}
-        """The comments, headings and totals, by line."""
+        self._tables = Tables(self._records)
+        self.rows += self._tables.invalid
+        self.remarks = self._tables.remarks
         self.warnings: list[str] = []
         self._matched: set[str] = set()
         """The cells to which ``--word`` can apply."""
         self._zero_dates: dict[str, None] = {}
         self._guesses: dict[str, None] = {}
-        self._broken: dict[tuple[int, str], str] = {}
-        """(line, tidy cell) -> the cell with its line breaks."""
         self._split_cells: list[str] = []
         self._unsplit_cells: list[str] = []
         self._without_digits: list[str] = []
         self._keys: set[str | None] = set()
-        tables = self._tables()
-        self._denying_titles = [
-            (line, title, word)
-            for line, title in (*((0, it) for it in self._titles()), *self.remarks.items())
-            if (word := denial_in(title))
-        ]
-        self._layouts = self._find_layouts(tables)
-        try:
-            self._read_all()
-        except UnclearList as question:
-            question.header = self.header
-            # After the answer, the doubts would only be warnings of an import that is done.
-            for doubt in self.doubts:
-                if set(doubt.answers).isdisjoint(question.answers):
-                    question.hint += f"; also, {doubt}: {doubt.hint}"
-            raise
+        self._denials: dict[int, bool | None] = {}
+        """By line, what each row with a car says about access without the user's explanation."""
+        titles = [(0, os.path.basename(options.name)), (0, self._records.title)]
+        titles += [(line, " ".join(cells)) for line, cells in self.remarks.items()]
+        self._denying_titles = [(n, it, word) for n, it in titles if (word := denial_in(it))]
+        self._layouts = self._find_layouts(self._tables.by_names)
+        if refusals := list(self._read_all()):
+            raise self._one_refusal(refusals)
         self._add_warnings()
         if options.is_denied:
             self._deny_all()
@@ -204,45 +190,35 @@ class KnownList:
         for _, layout in self._layouts:
             yield from (it for it in layout.columns if it not in (*layout.cars, *layout.chosen))
 
-    def _read_all(self) -> None:
+    def _read_all(self) -> Iterator[UsageError]:
+        """Read the rows, and yield everything that the user must settle."""
         for _, layout in self._layouts:
-            for question in questions(layout, self._now_ms):
-                raise question
-        self._order = self._date_order()
-        for records, layout in self._layouts:
-            self._read(records, layout)
+            yield from questions(layout, self._now_ms)
+        self._order = yield from self._date_order()
+        unclear = [it for table in self._layouts for it in self._read(*table)]
+        yield from unclear
         has_cars = bool(self.rows)
         self.rows += [
             SkippedRow(line, NO_CAR) if has_cars else BadRow(line, PLATE_MISSING)
             for line in self.without_car
         ]
         self.rows.sort(key=lambda row: row.line)
-        self._check_titles()
+        if not unclear:  # Otherwise an answer may deny a row.
+            yield from self._check_titles()
+
+    def _one_refusal(self, refusals: Sequence[UsageError]) -> UsageError:
+        """The first refusal, with a further line of its hint for each other one and each doubt.
+        After the answers, a doubt would only be a warning of an import that is done."""
+        first, *others = {str(it): it for it in refusals}.values()
+        asked = {answer for it in refusals if isinstance(it, UnclearList) for answer in it.answers}
+        lines = [f"also, {it}; {it.hint}" for it in others]
+        lines += [f"warning: {it}; {it.hint}" for it in self.doubts if asked.isdisjoint(it.answers)]
+        first.hint = "\n".join((first.hint, *lines))
+        if isinstance(first, UnclearList):
+            first.header = self.header
+        return first
 
     # --- columns -------------------------------------------------------------------------
-
-    def _tables(self) -> dict[tuple[str, ...] | None, list[Record]]:
-        """The records by their column names. JSON objects may differ in their keys."""
-        tables: dict[tuple[str, ...] | None, list[Record]] = {}
-        for count, record in enumerate(self._records):
-            if count == ROWS_MAX:
-                raise _too_long(f"{ROWS_MAX:,} rows")
-            if isinstance(record, BadRow):
-                self.rows.append(record)
-                continue
-            cells = list(map(tidy, record.cells))
-            self._broken |= {(record.line, tidy(it)): it for it in record.cells if "\n" in it}
-            if _is_remark(record.names, cells):
-                self.remarks[record.line] = " ".join(filter(None, cells))
-            else:
-                tables.setdefault(record.names, []).append(record._replace(cells=cells))
-        headerless = tables.get(None, [])
-        while len(headerless) > 1 and is_title(headerless[0].cells):
-            if not any(_DIGIT.search("".join(it.cells)) for it in islice(headerless, 1, None)):
-                break
-            title = headerless.pop(0)
-            self.remarks[title.line] = next(filter(None, title.cells))
-        return tables
 
     def _find_layouts(
         self, tables: dict[tuple[str, ...] | None, list[Record]]
@@ -264,7 +240,7 @@ class KnownList:
                 if usual_keys.issuperset(names or ()):
                     self.without_car[line] = list(cells)
                 else:
-                    self.rows.append(BadRow(line, "no plate: it has no such key"))
+                    self.rows.append(BadRow(line, _NO_PLATE_COLUMN if is_table else _NO_PLATE_KEY))
         for layout in with_cars.values():
             self._describe(layout)
         self.header = list({it.column: it for it in self.header}.values())
@@ -293,20 +269,18 @@ class KnownList:
             )
         self.advice |= dict.fromkeys(advice(layout))
         self._guesses |= dict.fromkeys(guesses(layout))
-        self.doubts += doubts(layout, self._now_ms)
+        self.doubts += doubts(layout)
         names = [it.name for it in layout.columns if it.name]
         chosen = self._options.choices.column_names
-        if self._records.names and not any(
-            is_known_name(it) or folded(it) in chosen for it in names
-        ):
-            # The header and the lines above it may be vanity plates.
-            self.remarks |= {**self._lines_above(), self._records.header: " ".join(names)}
+        is_known = any(is_known_name(it) or folded(it) in chosen for it in names)
+        if self._records.names and not is_known:
+            self.remarks[self._records.header] = names  # The header may be a vanity plate.
         for it in layout.cars:
             if word := denial_in(it.name):
                 self._denying_titles.append((0, it.name, word))
 
-    def _date_order(self) -> str | None:
-        """Whether the day or the month comes first. Raises UsageError if that matters and neither
+    def _date_order(self) -> Generator[UsageError, None, str | None]:
+        """Whether the day or the month comes first. Yields a question if that matters and neither
         the header nor the dates show it."""
         given = self._options.dates
         columns = [
@@ -322,7 +296,7 @@ class KnownList:
             for word in column.words:
                 dates.observe(word)
         if dates.is_ambiguous and dates.order is None:
-            raise UsageError(
+            yield UsageError(
                 Coded(
                     f"{dates.ambiguous} is ambiguous: no other date shows whether the day or"
                     " the month comes first",
@@ -338,8 +312,8 @@ class KnownList:
 
     # --- rows ----------------------------------------------------------------------------
 
-    def _read(self, records: list[Record], layout: Layout) -> None:
-        """Add the rows of one table. Raises UsageError if the access of any is unclear."""
+    def _read(self, records: list[Record], layout: Layout) -> Iterator[UnclearList]:
+        """Add the rows of one table. Yields a question for each column with unclear words."""
         unclear: dict[str, dict[str, int]] = {}
         doubtful: dict[str, dict[str, int]] = {}
         self._matched.update(folded(word) for words in layout.access.values() for word in words)
@@ -376,7 +350,7 @@ class KnownList:
             question = unclear_words(name, lines, KNOWN_PLATES, is_chosen=name in chosen)
             if error := next(filter(is_error, lines), None):
                 question.hint = f"{error_reason(error)}; otherwise {question.hint}"
-            raise question
+            yield question
         for name, lines in doubtful.items():
             self.doubts.append(unclear_words(name, lines, KNOWN_PLATES, is_chosen=True))
 
@@ -390,7 +364,11 @@ class KnownList:
         self.without_car[record.line] = [holder, *cells]
 
     def _add_cars(self, record: Record, layout: Layout, is_denied: bool | None) -> bool:
-        """Add a row for each plate and tag of this record. Returns whether it has any."""
+        """Add a row for each plate and tag of this record. Returns whether it may have any."""
+        if not layout.cars:  # The file is refused, and only its other questions matter.
+            self._denials[record.line] = is_denied
+            return True
+        lifts = record.line in self.taught_lines and self._options.choices.teach_denial
         filled = [it for it in layout.cars if not _has_no_car(it.cell(record), layout)]
         if not filled:
             self._add_without_car(record, layout)
@@ -398,15 +376,19 @@ class KnownList:
             cell = column.cell(record)
             cars_in = tags_in if column in layout.tags else plates_in
             try:
-                cars = cars_in(self._broken.get((record.line, cell), cell))
+                cars = cars_in(self._tables.broken.get((record.line, cell), cell))
             except ValueError as error:
                 self.rows.append(BadRow(record.line, str(error)))
                 continue
             if len(cars) > 1:
                 self._split_cells.append(" + ".join(cars))
-            self.rows += [self._row(record, layout, column, it, is_denied) for it in cars]
+            for car in cars:
+                row = self._row(record, layout, column, car, False if lifts else is_denied)
+                self.rows.append(row)
+                if isinstance(row, PlateRow):
+                    self._denials[record.line] = is_denied
         if len(self._keys) > LISTED_MAX:
-            raise _too_long(f"{LISTED_MAX:,} plates")
+            raise too_long(f"{LISTED_MAX:,} plates")
         return bool(filled)
 
     def _row(
@@ -490,42 +472,29 @@ class KnownList:
 
     # --- the file as a whole -------------------------------------------------------------
 
-    def _titles(self) -> Iterator[str]:
-        """The texts that may say what kind of list this is."""
-        yield os.path.basename(self._options.name)
-        if isinstance(self._records, Workbook):
-            yield from self._records.titles()
-        elif isinstance(self._records, ObjectArray):
-            yield self._records.title
-        yield from self._lines_above().values()
-
-    def _lines_above(self) -> dict[int, str]:
-        """The lines above the header of a text file."""
-        lines = self._text.lines() if self._text else ()
-        return {n: text for n, text in islice(lines, max(0, self._records.header - 1)) if text}
-
-    def _check_titles(self) -> None:
+    def _check_titles(self) -> Iterator[UnclearList]:
         """Apply ``--word`` to each title that announces denied plates, if no row below it is
-        denied. Raises UsageError if there is no such flag."""
+        denied. Yields a question if there is no such flag."""
         for line, title, word in self._denying_titles:
             self._matched.add(folded(word))
-            said = {it.is_denied for it in self.rows if isinstance(it, PlateRow) and it.line > line}
+            said = {is_denied for at, is_denied in self._denials.items() if at > line}
             meaning = self._options.choices.meaning(word)
             if None not in said or True in said or self._options.is_denied or meaning == "allow":
                 continue
-            if meaning != "deny":
-                is_heading = any(isinstance(it, PlateRow) and it.line < line for it in self.rows)
-                denying = "--deny to deny every plate"
-                if is_heading:
-                    denying = f"{word_flag(word, 'deny')} to deny all plates below it"
-                raise UnclearList(
-                    f"{title.strip()[:60]!r} suggests denied plates, but no row is denied",
-                    f"add {denying}, or {word_flag(word, 'allow')} to allow them",
-                    [Answer(None, word, it) for it in KNOWN_PLATES.meanings],
-                )
-            self._deny_below(line)
+            if meaning == "deny":
+                self._deny_below(line)
+                continue
+            denying = "--deny to deny every plate"
+            if min(self._denials) < line:
+                denying = f"{word_flag(word, 'deny')} to deny all plates below it"
+            yield UnclearList(
+                f"{title.strip()[:60]!r} suggests denied plates, but no row is denied",
+                f"add {denying}, or {word_flag(word, 'allow')} to allow them",
+                [Answer(None, word, it) for it in KNOWN_PLATES.meanings],
+            )
 
     def _deny_below(self, line: int) -> None:
+        self._denials |= {at: True for at in self._denials if at > line}
         self.rows = [
             it._replace(is_denied=True) if isinstance(it, PlateRow) and it.line > line else it
             for it in self.rows
@@ -552,9 +521,8 @@ class KnownList:
 
     def _add_warnings(self) -> None:
         if self.unused:
-            self.warnings.append(
-                Coded(f"unused columns: {', '.join(self.unused)}", "unused_columns")
-            )
+            text = f"unused columns: {', '.join(self.unused)} (they limit no car)"
+            self.warnings.append(Coded(text, "unused_columns"))
         self.warnings += self._guesses
         bare = [line for table in self._layouts for line in bare_lines(*table)]
         if named := shortened(bare):
@@ -579,10 +547,11 @@ class KnownList:
             cells = shortened(list(self._zero_dates))
             self.warnings.append(Coded(f"read as no expiry: {cells}", "no_expiry", cells=cells))
         if self.remarks:
-            lines = (f"line {line} ({text[:40]!r})" for line, text in sorted(self.remarks.items()))
-            named = shortened(list(lines))
+            remarks = sorted(self.remarks.items())
+            named = shortened([f"line {n} ({' '.join(cells)[:40]!r})" for n, cells in remarks])
+            text = f"not read as a plate: {named}; {len(remarks)} in all"
             self.warnings.append(
-                Coded(f"not read as a plate: {named}", "lines_without_plate", lines=named)
+                Coded(text, "lines_without_plate", lines=named, count=len(remarks))
             )
         if isinstance(self._records, Workbook) and len(self._records.sheets) > 1:
             others = self._records.sheets[1:]
@@ -599,24 +568,8 @@ class KnownList:
                 self.warnings.append(Coded(text, "word_unused"))
 
 
-def _is_remark(names: tuple[str, ...] | None, cells: Sequence[str]) -> bool:
-    """Whether a row is a comment, a heading, a total or a repeated header."""
-    first, *others = list(filter(None, cells)) or [""]
-    is_sum = is_total(first) and all(map(str.isdecimal, others)) and not looks_like_plate(first)
-    is_heading = not others and denial_in(first) and not _DIGIT.search(first)
-    is_comment = (
-        first.startswith("#") and not is_error(first) and not any(map(looks_like_plate, others))
-    )
-    return bool(is_comment or is_heading or is_sum or (names and list(map(tidy, names)) == cells))
-
-
 def _has_no_car(cell: str, layout: Layout) -> bool:
     return is_blank(cell) or (says_no_car(cell) and not layout.is_export)
-
-
-def _too_long(limit: str) -> UsageError:
-    reason = Coded(f"the file has more than {limit}", "list_too_long", count=LISTED_MAX)
-    return UsageError(reason, f"the list holds {LISTED_MAX:,} plates; nothing was changed")
 
 
 def _value(text: str) -> str:

@@ -1,22 +1,24 @@
 """What is left unclear about the columns of a list of known plates, and the flags that settle it.
 
-A *question* refuses the file. A *doubt* is about a column that is harmless in many files, such as
-one with yes and no: the command warns, and the office asks. If the header has no known name at all,
-a block or an expiry would have an unknown name too, so every doubt is a question.
+A *question* refuses the file. A *doubt* shows cells that are not understood, and that would be
+harmless in many files: the command warns, and the office asks. A doubt depends only on how the
+cells look, so it also finds the words and dates that the importer cannot read.
 
 Invariant: a proposal names every reading that the values allow, and contradicts no given flag.
 """
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.core.plates.normalization import TAG
 from parkingd.core.remarks import Coded
-from parkingd.formats.lists.access_words import Access, access_of
+from parkingd.formats.lists.access_words import Access
 from parkingd.formats.lists.choices import (
+    FEW_WORDS_MAX,
     IGNORE,
     Answer,
     UnclearList,
@@ -28,7 +30,6 @@ from parkingd.formats.lists.choices import (
 from parkingd.formats.lists.column_names import Name, name_of
 from parkingd.formats.lists.known_columns import LIMITS, Layout
 from parkingd.formats.lists.known_names import (
-    field_of,
     is_known_name,
     likely_holder,
     may_name_person,
@@ -36,11 +37,15 @@ from parkingd.formats.lists.known_names import (
     suggested_field,
 )
 from parkingd.formats.lists.records import Record
-from parkingd.formats.lists.table_column import Column
+from parkingd.formats.lists.table_column import Column, is_blank
 
 _DAY_MS: Final = 86_400_000
-_STATUS_WORDS_MAX: Final = 12
-"""A column with more distinct words is free text."""
+_YEAR: Final = re.compile(
+    r"(?<!\d)((\d{4})?(19|20)\d\d((0[1-9]|1[0-2])\d{0,10})?|\d\d?[./-]\d\d?[./-]\d{2,4})(?!\d)"
+)
+"""Matches a year, alone or in a date."""
+_LONG_WORD: Final = re.compile(r"[^\W\d_]{4}")
+_VALUE_LENGTH_MAX: Final = 40
 _PROPOSED_COLUMNS_MAX: Final = 8
 
 
@@ -50,6 +55,7 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
     for limit in LIMITS:
         yield from _about_rivals(layout, limit)
     yield from _about_shared_codes(layout)
+    is_known = any(is_known_name(it.name) for it in layout.columns)
     for column in layout.unused:
         field = suggested_field(column.name)
         if field in LIMITS and column.words:
@@ -59,23 +65,31 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
             else:
                 fields = _date_fields(layout, column) if field == "until" else _open(layout, field)
                 yield unclear_column(column.reference, why, *fields)
-        elif _has_likely_limits(layout, column, now_ms):
-            yield _about_dates(layout, column)
-    if not any(is_known_name(it.name) for it in layout.columns):
-        yield from doubts(layout, now_ms)
-
-
-def doubts(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
-    """The unused columns whose values may be blocks, starts or expiries."""
-    for column in layout.unused:
-        if column.has_dates:
-            may_start = name_of(column.name) is Name.ENTRY_TIME or max(column.latest_ms) > now_ms
-            if not layout.having("until") or (may_start and not layout.having("from")):
-                yield _about_dates(layout, column)
-        elif column.has_yes_or_no:
+        elif _has_expiries(layout, column, now_ms):
+            why = "has dates that may be expiries or starts"
+            yield unclear_column(column.reference, why, *_date_fields(layout, column))
+        elif column.has_yes_or_no and not layout.has_header:
             yield _about_yes_or_no(column)
-        elif word := _status_word(column):
+        elif not is_known and (word := _status_word(layout, column)):
             yield unclear_column(column.reference, f"may block cars: it has {word!r}", "access")
+
+
+def doubts(layout: Layout) -> Iterator[UnclearList]:
+    """The columns whose cells are not all understood, and may be meant to limit a car."""
+    for column in layout.columns:
+        field, unknown = layout.fields.get(column), layout.unknown_words(column)
+        if field is None:
+            yield from _about_unread(layout, column, unknown)
+        elif column in layout.chosen:
+            continue
+        elif (
+            field == "group" and unknown and Access.ALLOW in layout.access.get(column, {}).values()
+        ):
+            why = "allows some cars, and its other values are read as groups, which block no car"
+            yield _showing(unclear_column(column.reference, why, "access", "group"), unknown)
+        elif field == "region" and (names := list(filter(_LONG_WORD.search, column.words))):
+            why = "is read as the plates' regions, so a camera must report the same text or none"
+            yield unclear_column(column.reference, f"{why}: {names[0][:60]!r}", "region")
 
 
 def guesses(layout: Layout) -> Iterator[str]:
@@ -151,7 +165,7 @@ def _adding(layout: Layout, field: str, column: str) -> str:
 
 def _about_cars(layout: Layout) -> Iterator[UnclearList]:
     if not layout.cars:
-        cells = [it.name or "".join(it.words[:1]) for it in layout.columns]
+        cells = [it.name or "".join(it.words[:1]) for it in layout.free]
         yield _which_cars(no_plate_column(cells), layout.free)
     elif (first := layout.cars[0]) not in layout.chosen and first.has_row_numbers:
         likely = max(layout.free, key=lambda it: it.plate_count, default=None)
@@ -219,28 +233,57 @@ def _about_shared_codes(layout: Layout) -> Iterator[UnclearList]:
             yield _about_yes_or_no(column)
 
 
-def _about_yes_or_no(column: Column) -> UnclearList:
+def _about_yes_or_no(
+    column: Column, why: str = "says yes or no, and may block cars"
+) -> UnclearList:
     fields = ("blocked", "access", IGNORE)
     blocked, access, ignore = (column_flag(it, column.reference) for it in fields)
     return UnclearList(
-        f"the column {column.label!r} says yes or no, and may block cars",
+        f"the column {column.label!r} {why}",
         f"add {blocked} if yes blocks a car, {access} if yes lets it in, or {ignore} to leave it"
         " out",
         (Answer(column.reference, None, it) for it in fields),
     )
 
 
-def _about_dates(layout: Layout, column: Column) -> UnclearList:
-    why = "has dates that may be expiries or starts"
-    return unclear_column(column.reference, why, *_date_fields(layout, column))
+def _about_unread(layout: Layout, column: Column, unknown: Sequence[str]) -> Iterator[UnclearList]:
+    """The doubt about the ``unknown`` words of a column without a field, unless they are free text
+    or name each row, as numbers and plates do."""
+    name, dated = column.reference, list(filter(_YEAR.search, unknown))
+    is_partly_read, is_text = column in layout.access, len(unknown) > FEW_WORDS_MAX
+    why = "is not understood, and limits no car"
+    if is_partly_read:
+        why = "is understood only in part, and its other values limit no car"
+    has_cars = column.has_plates or column.has_numbers
+    has_ids = has_cars or (all(map(str.isdecimal, unknown)) and not column.has_repeats)
+    if dated and len(dated) >= len(unknown) * (0.5 if has_cars else 0.1):
+        why += "; it seems to have dates"
+        if column.has_dates and _takes_expiries(layout, column):
+            why += ", and one in the future would make the import refuse the file"
+        doubt = unclear_column(name, why, *_date_fields(layout, column) if column.has_dates else ())
+        if not column.has_dates:
+            doubt.hint = f"give a start and an end a column each, like 2027-12-31, or {doubt.hint}"
+        yield _showing(doubt, dated[:3] if is_text else unknown)
+    elif unknown and column.has_yes_or_no:
+        yield _showing(_about_yes_or_no(column, f"{why}; it says yes or no"), unknown)
+    elif unknown and (is_partly_read or not (is_text or has_ids)):
+        yield _showing(unclear_column(name, why, "reason" if is_text else "access"), unknown)
+
+
+def _showing(doubt: UnclearList, cells: Sequence[str]) -> UnclearList:
+    """This doubt about a column, with the first of these cells."""
+    values = [it[:_VALUE_LENGTH_MAX] for it in cells[:FEW_WORDS_MAX]]
+    reason = f"{doubt}: {', '.join(map(repr, values))}"
+    return UnclearList(reason, doubt.hint, doubt.answers, doubt.answers[0].column, values)
 
 
 def _date_fields(layout: Layout, column: Column) -> list[str]:
     """The fields that this column of dates may be, the more likely one first."""
     if column.has_clocks:
         return ["until", "from"]
-    others = (*layout.having("until"), *layout.unused)
-    is_earlier = any(_latest_ms(it) > _latest_ms(column) for it in others)
+    is_earlier = any(
+        it.latest_ms > column.latest_ms for it in (*layout.having("until"), *layout.unused)
+    )
     fields = ("from", "until") if is_earlier else ("until", "from")
     return _open(layout, *fields, *(() if column.has_dates else ("access",)))
 
@@ -250,30 +293,25 @@ def _open(layout: Layout, *fields: str) -> list[str]:
     return [it for it in fields if it not in layout.chosen.values()]
 
 
-def _has_likely_limits(layout: Layout, column: Column, now_ms: int) -> bool:
-    """Whether the dates of this unused column are too likely to be limits for a mere warning."""
-    if not _latest_ms(column):
+def _takes_expiries(layout: Layout, column: Column) -> bool:
+    """Whether the file would have no expiries, unless this column has them."""
+    return not layout.having("until") and name_of(column.name) is not Name.ENTRY_TIME
+
+
+def _has_expiries(layout: Layout, column: Column, now_ms: int) -> bool:
+    """Whether the dates of this unused column are too likely to be expiries for a mere warning.
+    Under an unknown name, only a future date tells expiries from dates of creation."""
+    if not _takes_expiries(layout, column):
         return False
-    ends, latest_ms, name = layout.having("until"), _latest_ms(column), name_of(column.name)
-    may_start = latest_ms > now_ms and not layout.having("from")
-    if may_start and name is Name.ENTRY_TIME:
-        return True
-    if not ends:
-        return column.latest_ms[0] > now_ms + _DAY_MS or not column.name or name is Name.EXIT_TIME
-    # An answer about the ends does not settle this column.
-    is_answer = field_of(ends[0].name) != "until"
-    return may_start and is_answer and latest_ms <= max(map(_latest_ms, ends))
+    if not column.name or name_of(column.name) is Name.EXIT_TIME:
+        return column.latest_ms > 0 or (column.has_dates and not layout.has_header)
+    return column.latest_ms > now_ms + _DAY_MS
 
 
-def _latest_ms(column: Column) -> int:
-    """The date that the column reaches in any order of day and month."""
-    return min(column.latest_ms)
-
-
-def _status_word(column: Column) -> str | None:
+def _status_word(layout: Layout, column: Column) -> str | None:
     """A word that suggests a status, such as ``cancelled``, or any word beside ``active``."""
-    if len(column.words) > _STATUS_WORDS_MAX or column.has_state_codes:
+    words = [it for it in column.words if not is_blank(it)]
+    if len(words) > FEW_WORDS_MAX or column.has_state_codes or column.has_yes_or_no:
         return None
-    unknown = [it for it in column.words if access_of(it, is_about_access=False) is Access.UNCLEAR]
-    has_known = len(unknown) < len(column.words)
-    return next((it[:60] for it in unknown if has_known or suggested_field(it)), None)
+    unknown = layout.unknown_words(column)
+    return next((it[:60] for it in unknown if unknown != words or suggested_field(it)), None)

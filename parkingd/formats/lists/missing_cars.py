@@ -12,6 +12,7 @@ from typing import Final
 from parkingd.core.plates.normalization import TAG, normalise_plate, without_region
 from parkingd.core.remarks import Coded
 from parkingd.formats.lists.choices import folded, unclear_column
+from parkingd.formats.lists.known_cells import is_whole_plate
 from parkingd.formats.lists.known_list import KnownList, PlateRow
 
 LOSSES_MIN: Final = 2
@@ -28,11 +29,13 @@ def missing_cars(file: KnownList, holders: Mapping[str, str]) -> Coded | None:
     if not gone:
         return None
     cells = {cell for row in file.without_car.values() for cell in row}
+    remarks = (row for row in file.remarks.values() if not "".join(row).startswith("#"))
+    cells.update(it for row in remarks for it in row if is_whole_plate(it))
     if not kept:
         _refuse_wrong_column(file, gone)
     if misplaced := gone.intersection(map(_key, cells)):
         plate = min(misplaced)
-        text = f"nothing is removed, because {plate} is in a column that is not read as plates"
+        text = f"nothing is removed, because {plate} is in a cell that is not read as a plate"
         return Coded(text, "cars_in_other_column", plate=plate)
     still_driving = {holders[it] or it for it in kept}
     named = {holders[it] for it in gone} - still_driving - {""}

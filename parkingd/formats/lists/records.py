@@ -7,7 +7,7 @@ cell of a column then needs no Python code for each row.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import chain, compress, islice, zip_longest
 from operator import itemgetter
 from typing import Final, NamedTuple, TypeAlias, TypeVar
@@ -87,6 +87,10 @@ class Records(ABC):
     """The line of the header; 0 if there is none."""
     names: tuple[str, ...] | None = None
     """The cells of the header."""
+    title = ""
+    """What the file calls the list, such as the name of its sheet."""
+    above: Mapping[int, Sequence[str]] = {}
+    """The cells with a value in each row above the header, by line."""
     warnings: Sequence[str] = ()
     """Where the rows may differ from what a person sees."""
 

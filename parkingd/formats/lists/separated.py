@@ -14,7 +14,7 @@ from typing import Final, cast
 
 from parkingd.formats.lists.choices import Choices
 from parkingd.formats.lists.column_names import header_rank
-from parkingd.formats.lists.header import find_header
+from parkingd.formats.lists.header import HEADER_ROWS_MAX, find_header
 from parkingd.formats.lists.records import (
     BadRow,
     Block,
@@ -26,8 +26,6 @@ from parkingd.formats.lists.records import (
 )
 from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
 
-TITLE_LINES_MAX: Final = 30
-"""The header must be among this many first lines."""
 QUOTED_LINES_MAX: Final = 200
 """A quoted field with more lines than this counts as unterminated."""
 
@@ -40,7 +38,7 @@ _FENCE: Final = "```"
 
 def named_columns(text: str) -> int:
     """How many columns of a list of cars the first lines of this text name."""
-    lines = text.splitlines()[:TITLE_LINES_MAX]
+    lines = text.splitlines()[:HEADER_ROWS_MAX]
     return max(_named_count(separator, lines) for separator in SEPARATORS)
 
 
@@ -49,7 +47,7 @@ class SeparatedText(Records):
 
     def __init__(self, source: TextSource, choices: Choices, line_break: str = " ") -> None:
         self._source, self._line_break = source, line_break
-        beginning = [(n, line) for n, line in islice(source.lines(), TITLE_LINES_MAX) if line]
+        beginning = [(n, line) for n, line in islice(source.lines(), HEADER_ROWS_MAX) if line]
         declared = ""
         if beginning and beginning[0][1].startswith(_SEPARATOR_LINE):
             self.header, first = beginning.pop(0)
@@ -59,6 +57,12 @@ class SeparatedText(Records):
         rows = list(_first_rows(beginning, self._separator))
         if (found := find_header(rows, choices.column_names)) is not None:
             self.header, self.names = found.line, found.names
+            # The line of a row is its last one, so a header with line breaks is not above itself.
+            last = max((n for n, _ in rows if n < found.line), default=0)
+            above = (
+                (n, fields_of(it, self._separator) or [it]) for n, it in beginning if n <= last
+            )
+            self.above = {n: list(filter(None, cells)) for n, cells in above if any(cells)}
         self.form = f"text with {SEPARATORS[self._separator]}"
 
     def blocks(self) -> Iterator[Block]:

@@ -9,7 +9,7 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from parkingd.formats.lists.access_words import NO, YES
-from parkingd.formats.lists.choices import DATE_ORDERS, DAY_FIRST, references
+from parkingd.formats.lists.choices import DAY_FIRST, references
 from parkingd.formats.lists.column_names import plain
 from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.known_cells import (
@@ -42,6 +42,8 @@ class Column:
     words: tuple[str, ...]
     """Its distinct cells, without the empty one."""
     has_blanks: bool
+    has_repeats: bool
+    """Whether a word is in several of its cells."""
 
     @property
     def label(self) -> str:
@@ -104,14 +106,10 @@ class Column:
         return bool(words) and not is_count and 2 * len(others) <= len(words)
 
     @cached_property
-    def latest_ms(self) -> tuple[int, int]:
-        """Its latest date if days come first, and if months do; 0 if it has none."""
-        dates = list(filter(_may_be_date, self.words))
-        one, other = (
-            max((ms for it in dates if isinstance(ms := wall_ms(it, order), int)), default=0)
-            for order in DATE_ORDERS
-        )
-        return one, other
+    def latest_ms(self) -> int:
+        """Its latest date if days come first; 0 if it has none."""
+        times = (wall_ms(it, DAY_FIRST) for it in self.words if _may_be_date(it))
+        return max((ms for ms in times if isinstance(ms, int)), default=0)
 
     @cached_property
     def has_dates(self) -> bool:
@@ -139,10 +137,12 @@ def columns_of(header: Sequence[str], records: Sequence[Record]) -> list[Column]
     """The columns of a table, including those beyond the end of its header."""
     columns = list(zip_longest(header, *(record.cells for record in records), fillvalue=""))
     names = [tidy(it[0]).strip() for it in columns]
-    return [
-        Column(at, names[at], reference, tuple(filter(None, dict.fromkeys(cells))), "" in cells)
-        for at, (reference, (_, *cells)) in enumerate(zip(references(names), columns, strict=True))
-    ]
+    found = []
+    for at, (reference, (_, *cells)) in enumerate(zip(references(names), columns, strict=True)):
+        words, blank_count = tuple(filter(None, dict.fromkeys(cells))), cells.count("")
+        has_repeats = len(words) + blank_count < len(cells)
+        found.append(Column(at, names[at], reference, words, blank_count > 0, has_repeats))
+    return found
 
 
 def is_blank(cell: str) -> bool:

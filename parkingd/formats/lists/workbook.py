@@ -23,7 +23,7 @@ from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.formats.lists.choices import Choices, folded
 from parkingd.formats.lists.column_names import Columns
-from parkingd.formats.lists.header import Header, find_header, has_car
+from parkingd.formats.lists.header import HEADER_ROWS_MAX, Header, find_header, has_car
 from parkingd.formats.lists.known_names import is_known_name
 from parkingd.formats.lists.merged_columns import MergedColumns, joined_names, spread, subdivides
 from parkingd.formats.lists.records import (
@@ -35,7 +35,6 @@ from parkingd.formats.lists.records import (
     joined_lines,
     shortened,
 )
-from parkingd.formats.lists.separated import TITLE_LINES_MAX
 from parkingd.formats.lists.sheets.rows import (
     HIDDEN,
     HIDDEN_SHEET,
@@ -80,7 +79,7 @@ class Workbook(Records):
         _convert(source, self._lines)
         headers, ranks = {}, {}
         for name, rows in groupby(self._rows(), itemgetter(0)):
-            first = list(islice(rows, TITLE_LINES_MAX))
+            first = list(islice(rows, HEADER_ROWS_MAX))
             headers[name] = find_header(
                 ((it.number, self._tidied(it.cells)) for it in first), choices.column_names
             )
@@ -88,21 +87,18 @@ class Workbook(Records):
         by_rank = sorted(ranks, key=ranks.__getitem__, reverse=True)
         self.sheets = [it for it in by_rank if ranks[it][1] >= min(1, ranks[by_rank[0]][1])]
         """The sheets that may hold a list. The first one is read."""
-        self._sheet = next(iter(self.sheets), "")
-        found = headers.get(self._sheet)
+        self.title = next(iter(self.sheets), "")
+        found = headers.get(self.title)
         self.header, self.names = (found.line, found.names) if found else (0, None)
-        self.form = f"a spreadsheet, sheet {self._sheet!r}"
+        self.form = f"a spreadsheet, sheet {self.title!r}"
         if len(headers) > 1:
             self.form += f" of {len(headers)}"
         self._top = self.header
         """The first row of the header, which may have two."""
         self.warnings: list[str] = []
         self._survey()
-
-    def titles(self) -> list[str]:
-        """The name of the sheet, and the rows above its header."""
         above = takewhile(lambda row: row.number < self._top, self._sheet_rows())
-        return [self._sheet, *(" ".join(self._tidied(row.cells)) for row in above)]
+        self.above = {it.number: list(filter(None, self._tidied(it.cells))) for it in above}
 
     def blocks(self) -> Iterator[Block]:
         """The rows of the sheet below its header."""
@@ -119,7 +115,7 @@ class Workbook(Records):
         return map(SheetRow._make, map(json.loads, self._lines))
 
     def _sheet_rows(self) -> Iterator[SheetRow]:
-        return (row for row in self._rows() if row.sheet == self._sheet)
+        return (row for row in self._rows() if row.sheet == self.title)
 
     def _tidied(self, cells: list[str]) -> list[str]:
         return [joined_lines(it, self._line_break) for it in cells]
@@ -141,7 +137,7 @@ class Workbook(Records):
 
     def _complete_header(self, filled: set[int]) -> None:
         """``filled``: the columns that have values."""
-        rows = list(islice(self._sheet_rows(), TITLE_LINES_MAX + 1))
+        rows = list(islice(self._sheet_rows(), HEADER_ROWS_MAX + 1))
         names = next(spread(row, filled) for row in rows if row.number == self.header)
         for upper, lower in pairwise(rows):
             if self.header in (upper.number, lower.number) and subdivides(upper, lower):

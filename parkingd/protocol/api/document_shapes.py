@@ -432,7 +432,9 @@ class ListQuestion:
     reason: str
     answers: tuple[ListAnswer, ...]
     column: str | None
-    """The column of the unclear word, if the question is about one."""
+    """The column of the unclear word or of ``values``, if the question has such cells."""
+    values: tuple[str, ...]
+    """Some cells that are not understood, and so limit no car."""
 
 
 @frozen
@@ -475,7 +477,7 @@ class ListPreview:
     header: tuple[ListColumn, ...]
     """Every column, even while there is a question."""
     doubts: tuple[ListQuestion, ...]
-    """Questions about cells that were not read as blocks or dates, but may be. Ask them too."""
+    """Questions about cells that are not understood, and may be limits. Ask them too."""
     without_car: int
     """How many lines of ``left_out`` are skipped because they have no car."""
 

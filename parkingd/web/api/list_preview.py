@@ -82,7 +82,8 @@ def list_preview(
 
 def _question(unclear: UnclearList) -> Document:
     answers = [answer._asdict() for answer in unclear.answers]
-    return {"reason": str(unclear), "answers": answers, "column": unclear.column}
+    question = {"reason": str(unclear), "answers": answers, "column": unclear.column}
+    return question | {"values": list(unclear.values)}
 
 
 def _take_entries(pages: list[str]) -> Iterator[Document]:

@@ -132,7 +132,11 @@ class OfficeUser(User):
                     return Ending(str(error))
                 continue
             if question := preview["question"] or next(iter(preview.get("doubts", ())), None):
-                if not self.follow([[_flag_of(it)] for it in question["answers"]], is_refused=True):
+                proposals = [[_flag_of(it)] for it in question["answers"]]
+                # The lists of meanings are below a doubt too.
+                is_doubt = not preview["question"]
+                is_settled = is_doubt and self.follow(self._offers(preview), is_refused=False)
+                if not (is_settled or self.follow(proposals, is_refused=True)):
                     return Ending(question["reason"])
             elif not self.follow(self._offers(preview), is_refused=False):
                 return self._confirm(preview)

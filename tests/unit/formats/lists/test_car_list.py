@@ -340,7 +340,7 @@ def test_the_detected_format_and_unused_columns_are_reported() -> None:
     assert detected.columns == {"plate": "plate", "gate": "gate"}
     assert detected.first == Row(3, "A1", 1, None)
     assert list(found.rows()) == [Row(3, "A1", 1, None)]
-    assert found.warnings() == ["not read as cars: line 4 ('Sum')"]
+    assert found.warnings() == ["not read as cars: line 1 ('My cars'), line 4 ('Sum')"]
 
 
 def test_white_space_and_unicode_normalisation_do_not_change_a_row() -> None:

@@ -8,7 +8,6 @@ import pytest
 
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
-from parkingd.formats.lists import known_list
 from parkingd.formats.lists.known_cells import plates_in, tags_in
 from parkingd.formats.lists.known_list import PlateRow
 from parkingd.formats.lists.known_plan import ImportPlan
@@ -179,9 +178,9 @@ def test_an_american_tag_is_no_radio_tag():
     assert "plate=Tag" in raised.value.hint
 
 
-@pytest.mark.parametrize("limit", ["ROWS_MAX", "LISTED_MAX"])
+@pytest.mark.parametrize("limit", ["known_tables.ROWS_MAX", "known_list.LISTED_MAX"])
 def test_a_file_that_cannot_fit_is_refused_as_a_whole(limit, monkeypatch):
-    monkeypatch.setattr(known_list, limit, 2)
+    monkeypatch.setattr(f"parkingd.formats.lists.{limit}", 2)
     assert len(known("plate\nA1\nA2\n").rows) == 2
     with pytest.raises(UsageError, match="more than 2"):
         known("plate\nA1\nA2\nA3\n")

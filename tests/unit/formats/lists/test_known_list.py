@@ -31,7 +31,7 @@ def test_a_list_without_a_header_has_a_plate_in_each_line() -> None:
     assert known("KA-PI 314;Anna\nB2;Bob\n", "plate=1").rows == plain
     titled = known("Season tickets\nKA1\nKA2\n# moved away\nKA3\n")
     assert [row.line for row in titled.rows] == [2, 3, 5]
-    assert titled.remarks == {1: "Season tickets", 4: "# moved away"}
+    assert titled.remarks == {1: ["Season tickets"], 4: ["# moved away"]}
     assert [row.plate for row in rows("HELLO\n")] == ["HELLO"]  # type: ignore[union-attr]
 
 
@@ -54,7 +54,7 @@ def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
 
 def test_unused_columns_are_reported() -> None:
     found = known("plate,owner,state,zone\nA1,Anna,OK,B\nA2,Bob,CA,C\n")
-    assert found.warnings == ["unused columns: owner, state, zone"]
+    assert found.warnings[0] == "unused columns: owner, state, zone (they limit no car)"
     assert found.columns == {"plate": "plate"}
 
 
@@ -122,7 +122,7 @@ def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(text: str, fla
 def test_flags_settle_columns_and_words() -> None:
     text = "plate,status\nA1,gold\nA2,overdue\nA3,old\n"
     found = known(text, words=("Gold=allow", "overdue=deny", "old=ignore", "typo=deny"))
-    assert [row[1:3] for row in found.rows] == [("A1", None), ("A2", True), ("--word ignores it",)]
+    assert [row[1:3] for row in found.rows] == [("A1", False), ("A2", True), ("--word ignores it",)]
     assert found.warnings == ["--word typo=deny matches no cell"]
     assert denials(text, "ignore=status") == [None] * 3
     assert denials("Owner;Tag\nAnna;QZ100AA", "plate=Tag") == [None]
@@ -133,7 +133,7 @@ def test_flags_settle_columns_and_words() -> None:
 def test_a_word_for_one_column_does_not_change_the_others() -> None:
     text = "no,plate,status,blocked\n1,A1,1,0\n2,A2,1,1\n"
     assert denials(text, words=("1=allow",)) == [False, True]
-    assert denials("no,plate,status\n1,A1,0\n", words=("1=deny", "0=allow")) == [None]
+    assert denials("no,plate,status\n1,A1,0\n", words=("1=deny", "0=allow")) == [False]
 
 
 def test_the_deny_flag_wins_or_stops_the_import() -> None:

@@ -47,12 +47,12 @@ def test_a_repeated_name_is_proposed_by_its_number():
 def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell, field):
     rows, flag = f"\n7ABC123,{cell}\n8DEF456,", f"--column {field}=Xyz"
     assert flag in known(f"Plate,Xyz{rows}").warnings[-1]
-    assert flag in hint(f"Auto,Xyz{rows}", "plate=Auto")
+    assert flag in hint(f"Auto,Xyz{rows}")
     assert known(f"Plate,Xyz{rows}", "ignore=Xyz").warnings == []
 
 
-def test_an_answer_about_the_ends_leaves_the_question_about_the_starts():
-    said = hint("Plate,Abc,Xyz\nA1,2026-08-02,2026-08-05", "until=Xyz")
+def test_an_answer_about_the_ends_leaves_the_doubt_about_the_starts():
+    said = known("Plate,Abc,Xyz\nA1,2026-08-02,2026-08-05", "until=Xyz").warnings[-1]
     assert "--column from=Abc" in said
     assert "until" not in said
 
@@ -60,7 +60,7 @@ def test_an_answer_about_the_ends_leaves_the_question_about_the_starts():
 def test_each_column_of_yes_and_no_has_its_own_sense():
     text = "Plate,Revoked,Status paid\nA1,yes,yes\nA2,no,no\nA3,no,yes"
     assert "--column blocked=Revoked" in hint(text)
-    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, None]
+    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, False]
     assert '--word ""=deny' in hint("Plate,Paid\nA1,x\nA2,", "access=Paid")
 
 
@@ -84,11 +84,17 @@ def test_a_heading_denies_only_the_rows_below_it():
     assert denials("Plate\nA1\nBlacklist\nA2", words=("blacklist=deny",)) == [None, True]
 
 
-@pytest.mark.parametrize("field", ["holder", "reason"])
-def test_a_chosen_text_can_still_block(field):
+def test_a_chosen_note_can_still_block():
     text = "Plate,Xyz\nA1,blocked\nA2,stolen in May"
-    assert denials(text, f"{field}=Xyz") == [True, None]
-    assert '"stolen in May"=deny' in known(text, f"{field}=Xyz").warnings[0]
+    assert denials(text, "reason=Xyz") == [True, None]
+    assert '"stolen in May"=deny' in known(text, "reason=Xyz").warnings[0]
+
+
+def test_a_chosen_holder_blocks_only_by_a_flag():
+    text, columns = "Plate,First,Last\nA1,Deny,X\nA2,Y,Sperre", ("holder=First", "holder=Last")
+    assert denials(text, *columns) == [None, None]
+    assert "--word Sperre=deny" in known(text, *columns).warnings[-1]
+    assert denials(text, *columns, words=("Sperre=deny",)) == [None, True]
 
 
 def test_dates_that_contradict_the_chosen_order_are_named():

@@ -76,7 +76,7 @@ def test_tuya_has_codes_that_only_its_documentation_explains() -> None:
     text = '{"plateNo": "QZ100AA", "type": 1}\n{"plateNo": "QZ200BB", "type": 0}\n'
     with pytest.raises(UsageError, match="'type' has words that are neither allow nor deny"):
         known(text)
-    assert denials(text, words=("1=deny", "0=allow")) == [True, None]
+    assert denials(text, words=("1=deny", "0=allow")) == [True, False]
 
 
 def test_trassir_has_a_comment_after_a_tab_or_a_space() -> None:

@@ -130,7 +130,7 @@ class TestMergedCells:
         ]
         book = Workbook(save(rows, merged=[(0, 0, 1, 0), (0, 1, 0, 2), (0, 3, 0, 4)]), NO_CHOICES)
         assert [it[:2] for it in book] == [(3, ("Blocked", *names, "Valid from", "Valid until"))]
-        assert book.titles() == ["S1"]
+        assert (book.title, book.above) == ("S1", {})
 
     def test_a_wide_value_is_repeated_only_as_a_limit(self, save):
         rows = [["Plate", "Country", "From", "Until"], ["AB123", "", "2020-01-01", ""]]

@@ -120,7 +120,8 @@
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
- * @typedef {{reason: string, answers: Answer[], column: string | null}} Question
+ * @typedef {{reason: string, answers: Answer[], column: string | null,
+ *   values: string[]}} Question
  * @typedef {{column: string, name: string, meaning: string, example: string,
  *   has_statuses: boolean}} ListColumn
  * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],

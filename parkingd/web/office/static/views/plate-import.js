@@ -209,7 +209,8 @@ async function openPreview(upload, header, answers, isRemembered) {
  * @param {ListPreview} preview
  * @param {Answers} answers
  */
-function summaryView({ items, header = [], without_car: withoutCar }, { group, replace }) {
+function summaryView(preview, { group, replace }) {
+  const { items, header = [], unused, without_car: withoutCar } = preview;
   const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
   const blocked = plates(items.filter((entry) => entry.access === "deny"));
   const total = t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) });
@@ -227,6 +228,7 @@ function summaryView({ items, header = [], without_car: withoutCar }, { group, r
       replace ? h("b", {}, t("import.replaces", { group })) : t("import.kept"),
     ),
     read.length > 0 && h("p.soft.small", {}, t("import.columns", { columns: read.join(", ") })),
+    unused.length > 0 && h("p.small", {}, t("import.unused", { columns: unused.join(", ") })),
   ];
 }
 

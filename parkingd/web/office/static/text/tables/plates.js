@@ -137,6 +137,14 @@ export const PLATES = {
     en: "The file can be read in more than one way. Which is right?",
     de: "Die Datei lässt sich auf mehrere Arten lesen. Was trifft zu?",
   },
+  "import.not_understood": {
+    en: "These values of the column “{name}” are not understood, so they limit no car: {cells}.",
+    de: "Diese Werte der Spalte „{name}“ sind unbekannt und schränken kein Fahrzeug ein: {cells}.",
+  },
+  "import.split": {
+    en: "If they are periods, change the file: give the first and the last day a column each.",
+    de: "Falls es Zeiträume sind, ändern Sie die Datei: Beginn und Ende brauchen je eine Spalte.",
+  },
   "import.column": { en: "Column “{name}”: {meaning}", de: "Spalte „{name}“: {meaning}" },
   "import.column.number": { en: "Column {column}", de: "Spalte {column}" },
   "import.word": { en: "“{word}”", de: "„{word}“" },
@@ -172,6 +180,10 @@ export const PLATES = {
     de: "Kennzeichen, die nicht in der Datei stehen, bleiben auf der Liste.",
   },
   "import.columns": { en: "Columns: {columns}.", de: "Spalten: {columns}." },
+  "import.unused": {
+    en: "These columns are not used, and limit no car: {columns}.",
+    de: "Diese Spalten werden nicht verwendet und schränken kein Fahrzeug ein: {columns}.",
+  },
   "import.answers": { en: "Columns and options", de: "Spalten und Optionen" },
   "import.remembers": {
     en: "This browser remembers your answers for files with the same header.",

@@ -26,8 +26,8 @@ export const REMARKS = {
     de: "Eine Kamera zählt nur und öffnet ihre Schranke nicht.",
   },
   "remark.cars_in_other_column": {
-    en: "Nothing is removed, because {plate} is in a column that is not read as plates.",
-    de: "Es wird nichts entfernt, weil {plate} in einer Spalte steht, die nicht als Kennzeichen gelesen wird.",
+    en: "Nothing is removed, because {plate} is in a cell that is not read as a plate.",
+    de: "Es wird nichts entfernt, weil {plate} in einer Zelle steht, die nicht als Kennzeichen gelesen wird.",
   },
   "remark.cars_missing": {
     en: "Nothing is removed, because {count} lines seem to have lost their cars. If they have none, delete the lines without a car.",

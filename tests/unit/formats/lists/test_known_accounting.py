@@ -1,0 +1,188 @@
+"""Every cell of a list of known plates is read, or the user is shown it."""
+
+from __future__ import annotations
+
+import io
+
+import pytest
+
+from parkingd.core.cars.tickets import Ticket
+from parkingd.errors import UsageError
+from parkingd.formats.documents.document_values import period_item
+from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
+from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.known_plan import ImportPlan
+from tests.support.workbooks import workbook
+from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
+
+YEAR_MS = 365 * 86_400_000
+
+
+def shown(text, *columns, **options):
+    return {it.column: it.values for it in known(text, *columns, **options).doubts}
+
+
+def entry_of(plate, period):
+    return {"plate": plate, **period_item(period), "later": []}
+
+
+def warning(file, code):
+    (found,) = (it for it in file.warnings if it.code == code)
+    return found
+
+
+@pytest.mark.parametrize(
+    ("name", "known_word", "word"),
+    [
+        ("Einfahrt", "erlaubt", "nicht erlaubt"),
+        ("Parking", "Allowed", "No"),
+        ("Parking", "blocked", "Revoked"),
+        ("Parking", "active", "resting"),
+        ("List", "whitelist", "denial"),
+    ],
+)
+def test_one_known_word_does_not_make_its_column_understood(name, known_word, word):
+    assert shown(f"Plate,{name}\nA1,{known_word}\nA2,{word}") == {name: [word]}
+
+
+def test_a_taught_word_does_not_make_its_column_understood():
+    text, words = "Plate,Billing\nA1,paid\nA2,overdue\nA3,", ("paid=allow", "overdue=deny")
+    assert shown(text, words=words) == {}
+    assert shown(f"{text}disputed", words=words) == {"Billing": ["disputed"]}
+
+
+@pytest.mark.parametrize(
+    "period",
+    ["15.01.20{0} - 31.12.20{0}", "20{0}0115-20{0}1231", "1/15/{0}-12/31/{0}", "Winter 20{0}"],
+)
+def test_periods_are_shown_however_many_there_are(period):
+    cells = [period.format(year) for year in range(10, 40)]
+    file = known("Plate,Period\n" + "\n".join(f"A{n},{it}" for n, it in enumerate(cells)))
+    assert [it.values for it in file.doubts] == [cells[:3]]
+    assert "a column each" in warning(file, "column_in_doubt")
+
+
+def test_free_text_and_numbers_are_only_named():
+    rows = [f"A{n},Firm {chr(65 + n)},{n + 3},555 01{n:02}" for n in range(20)]
+    file = known("\n".join(("Plate,Firm,Bay,Phone", *rows)))
+    assert file.warnings == ["unused columns: Firm, Bay, Phone (they limit no car)"]
+
+
+def test_a_column_that_is_declared_unused_is_not_mentioned():
+    assert known("Plate,Xyz\nA1,2020 to 2021", "ignore=Xyz").warnings == []
+    with pytest.raises(UsageError) as refused:
+        known("Auto,Xyz\n7ABC123,2020 to 2021", "ignore=Xyz")
+    assert "Xyz" not in f"{refused.value} {refused.value.hint}"
+
+
+def test_a_country_in_words_is_not_taken_for_a_region_in_silence():
+    text = "Plate,Nationality\nA1,Germany"
+    assert "--column ignore=Nationality" in warning(known(text), "column_in_doubt")
+    assert known(text, "region=Nationality").warnings == []
+    assert known("Plate,Country\nA1,D").warnings == []
+
+
+@pytest.mark.parametrize("is_sheet", [False, True])
+@pytest.mark.parametrize("count", [1, 40])
+@pytest.mark.parametrize("heading", [[], [["Contractors"]]])
+def test_a_second_header_has_its_own_columns(is_sheet, count, heading):
+    first = [["Example Ltd", f"ABC{100 + n}"] for n in range(count)]
+    second = [["Plate", "Name", "Valid until"], ["XYZ100", "Sample Ltd", "2020-12-31"]]
+    rows = [["Name", "Plate"], *first, [], *heading, *second]
+    file = known(workbook(rows).getvalue() if is_sheet else "\n".join(map(",".join, rows)))
+    expected = [*((it[1], None) for it in first), ("XYZ100", local_ms("2021-01-01"))]
+    assert [(it.plate, it.until_ms) for it in file.rows] == expected
+    assert warning(file, "lines_without_plate").values["count"] == 1 + len(heading)
+
+
+def test_a_shorter_second_header_loses_no_block():
+    assert denials("Plate,Blocked\nABC101,no\nKennzeichen\nABC102,yes") == [False, True]
+
+
+def test_a_first_table_without_a_known_name_is_reported_or_chosen():
+    text = "Wer,Auto\nFlat 1,ABC101\nFlat 2,ABC102\nName,Plate\nFlat 3,ABC103"
+    assert [isinstance(it, PlateRow) for it in known(text).rows] == [False, False, True]
+    assert len(plates(text, "plate=Auto")) == 3
+
+
+@pytest.mark.parametrize("count", [1, 29, 40])
+def test_a_row_with_a_car_is_no_header(count):
+    rows = [f"Firm {chr(65 + n % 26)},License plate,XYZ{100 + n}" for n in range(count)]
+    assert len(plates("\n".join(("Name,Type,Credential", *rows)), "plate=3")) == count
+
+
+def test_a_vanity_plate_is_no_second_header():
+    assert len(plates("Plate,Name\nABC101,Example Ltd\nREG,Sample Ltd\nABC102,Other Ltd")) == 3
+
+
+def test_the_rows_above_the_header_are_shown_and_their_cars_are_not_removed():
+    text = b"Residents\nABC101,Example Ltd\nPlate,Name\nABC102,Sample Ltd\n"
+    options = ReadOptions(defaults=PlateRow(0, "", None, None, "site", None))
+    file = KnownList(io.BytesIO(text), options, NOW_MS)
+    assert warning(file, "lines_without_plate") == (
+        "not read as a plate: line 1 ('Residents'), line 2 ('ABC101 Example Ltd'); 2 in all"
+    )
+    entry = entry_of("ABC101", Ticket(group="site"))
+    plan = ImportPlan(file, [entry], NOW_MS, "site")
+    assert (plan.removals, warning(plan, "cars_in_other_column").values["plate"]) == ([], "ABC101")
+
+
+def test_one_refusal_has_every_question_and_doubt_in_a_line_of_its_own():
+    text = "Auto,Valid to,Card expiry,Status,Account status,On hold\n7ABC123,1/2/2027,x,odd,late,no"
+    with pytest.raises(UsageError) as refused:
+        known(text)
+    wanted = ("plate=Auto", '"Card expiry"', "--dates", "odd=deny", "late=deny", '"On hold"')
+    lines = refused.value.hint.splitlines()
+    assert [it in line for it, line in zip(wanted, lines, strict=True)] == [True] * len(wanted)
+
+
+@pytest.mark.parametrize(
+    ("text", "columns", "is_refused"),
+    [
+        ("Plate,Arrival,Departure\nA1,2026-08-01,2026-08-05", ["until=Departure"], False),
+        ("Plate,Next invoice,Ends\nA1,2026-08-01,2026-08-05", ["until=Ends"], False),
+        ("Plate,Arrival\nA1,2026-08-01", [], False),
+        ("Plate,Departure\nA1,2026-08-01", [], True),
+        ("7ABC123,2026-08-01", ["plate=1"], True),
+        ("VehRef,Newsletter\n7ABC123,yes", ["plate=VehRef"], False),
+        ("VehRef,Standing\n7ABC123,suspended", ["plate=VehRef"], True),
+    ],
+)
+@pytest.mark.parametrize("years", [-1, 0, 1])
+def test_a_refusal_does_not_depend_on_the_date(text, columns, is_refused, years):
+    options = ReadOptions(choices=Choices.parse(columns, (), KNOWN_PLATES))
+    try:
+        file = KnownList(io.BytesIO(text.encode()), options, NOW_MS + years * YEAR_MS)
+    except UsageError:
+        assert is_refused
+    else:
+        assert (is_refused, len(file.doubts)) == (False, 1)
+
+
+def test_the_refusal_of_future_dates_in_a_file_without_expiries_is_announced():
+    text = "VehRef,CustRef,Created\n7ABC123,1,{}"
+    file = known(text.format("2026-01-01"), "plate=VehRef")
+    assert "refuse the file" in warning(file, "column_in_doubt")
+    with pytest.raises(UsageError, match="may be expiries"):
+        known(text.format("2037-01-01"), "plate=VehRef")
+
+
+@pytest.mark.parametrize(
+    ("cell", "columns", "words", "lifts"),
+    [
+        ("paid", ["access=Xyz"], ("paid=allow", "overdue=deny"), True),
+        ("paid", [], ("paid=allow", "overdue=deny"), True),
+        ("no", ["blocked=Xyz"], (), True),
+        ("Confirmed", ["access=Xyz"], ("Confirmed=allow", "Cancelled=ignore"), False),
+    ],
+)
+def test_a_taught_allow_lifts_a_block_if_a_deny_is_taught_too(cell, columns, words, lifts):
+    entry = entry_of("A1", Ticket(is_denied=True))
+    plan = ImportPlan(known(f"Plate,Xyz\nA1,{cell}", *columns, words=words), [entry], NOW_MS)
+    assert [it.after[0].is_denied for it in plan.writes] == [False] * lifts
+    assert ("the file lifts the denial of A1 (line 2)" in plan.warnings) == lifts
+
+
+def test_taught_words_do_not_answer_for_the_title():
+    with pytest.raises(UsageError, match="suggests denied"):
+        known("Plate,Status\nA1,open", words=("open=allow", "shut=deny"), name="blacklist.csv")
