@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.harness import Cluster
+from tests.support.harness import Cluster, ctl_plain
 
 
 @pytest.mark.slow
@@ -57,3 +57,16 @@ def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
     assert {(it["zone"], len(it["parts"])) for it in gary.read("list")["items"]} == {
         ("Europe/Berlin", 2)
     }
+
+
+@pytest.mark.slow
+def test_long_questions_and_warnings_are_not_cut(cluster: Cluster, tmp_path: Path) -> None:
+    gary, file = cluster.start("gary"), tmp_path / "report.csv"
+    names = [f"Answer to question {it} of the form {'that guests fill in ' * 5}" for it in "ABCD"]
+    file.write_text(f"Auto,{','.join(names)}\n7ABC123,yes,no,yes,no\n")
+    for flags, status in (((), 2), (("--column", "plate=Auto"), 0)):
+        answer = ctl_plain(
+            "list", "import", str(file), *flags, "--control", f"ipc://{gary.control}"
+        )
+        advice = [it for it in answer.err.splitlines() if "if yes blocks a car" in it]
+        assert (answer.status, len(advice), " ... " in answer.err) == (status, 4, False)

@@ -1,6 +1,6 @@
 """Decides what each column of a list of known plates holds, by its name and by its values.
 
-The user's choices come first. `known_questions` examines what is left unclear.
+The user's choices come first. `known_questions` and `known_doubts` examine what is left unclear.
 """
 
 from __future__ import annotations

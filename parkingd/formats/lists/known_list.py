@@ -54,8 +54,9 @@ from parkingd.formats.lists.known_cells import (
     tags_in,
 )
 from parkingd.formats.lists.known_columns import Layout
+from parkingd.formats.lists.known_doubts import advice, bare_lines, doubts, guesses
 from parkingd.formats.lists.known_names import is_known_name
-from parkingd.formats.lists.known_questions import advice, bare_lines, doubts, guesses, questions
+from parkingd.formats.lists.known_questions import questions
 from parkingd.formats.lists.known_tables import Tables, too_long
 from parkingd.formats.lists.moments import DateOrders, end_ms, is_placeholder, wall_ms
 from parkingd.formats.lists.opening import open_records

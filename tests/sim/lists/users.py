@@ -134,8 +134,8 @@ class OfficeUser(User):
             if question := preview["question"] or next(iter(preview.get("doubts", ())), None):
                 proposals = [[_flag_of(it)] for it in question["answers"]]
                 # The lists of meanings are below a doubt too.
-                is_doubt = not preview["question"]
-                is_settled = is_doubt and self.follow(self._offers(preview), is_refused=False)
+                offers = [] if preview["question"] else self._offers(preview)
+                is_settled = offers and self.follow([*proposals, *offers], is_refused=False)
                 if not (is_settled or self.follow(proposals, is_refused=True)):
                     return Ending(question["reason"])
             elif not self.follow(self._offers(preview), is_refused=False):

@@ -40,13 +40,16 @@ def listed(lot: AttendedLot, group: str) -> dict[str, Any]:
     return {it["plate"]: it for it in lot.daemons[0].read("list", "--group", group)["items"]}
 
 
-def preview(desk: Desk, file: Path, group: str, *, replace: bool = False) -> None:
+def preview(desk: Desk, file: Path, group: str, *answers: str, replace: bool = False) -> None:
     desk.go_to("plates")
     desk.click("Import")
     desk.choose_file(file)
     desk.fill("[name=group]", group)
     if replace:
         desk.click("Replace this group")
+    for label in answers:
+        desk.click("Preview")
+        desk.click(label)
     desk.click("Preview")
     desk.sees("The file has")
 
@@ -73,8 +76,7 @@ def test_a_file_with_names_is_renewed_and_replaced(
     rows = [f"QY-AK {it}0;Bäckerei {it};Platz {it};{SOON}" for it in (11, 12, 13)]
     lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
     file.write_text("\n".join(lines), "cp1252")
-    preview(desk, file, "season")
-    desk.fill(".fields label:nth-child(3) select", "reason")
+    preview(desk, file, "season", "Column “Stellplatz”: note")
     desk.sees("Stellplatz → note")
     check(desk, "preview")
     desk.click("Import")
@@ -236,6 +238,30 @@ def test_a_second_column_of_plates_can_be_chosen(
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]
+
+
+def test_values_that_are_not_understood_are_shown(
+    lot: AttendedLot, desk: Desk, tmp_path: Path
+) -> None:
+    file = tmp_path / "permits.csv"
+    file.write_text(
+        "Plate,Bay,Period,Parking\nPER101,1,1.1.2020 - 31.12.2020,allowed\nPER102,2,,<b>resting"
+    )
+    desk.go_to("plates")
+    desk.click("Import")
+    desk.choose_file(file)
+    desk.click("Preview")
+    desk.sees("so they limit no car: “1.1.2020 - 31.12.2020”")
+    check(desk, "period")
+    desk.click("Column “Period”")
+    desk.click("Preview")
+    desk.sees("so they limit no car: “<b>resting”")
+    for answer in ("Column “Parking”: status", "“<b>resting”: these cars are blocked"):
+        desk.click(answer)
+        desk.click("Preview")
+    desk.sees("These columns are not used, and limit no car: Bay.")
+    check(desk, "unused")
+    assert [it for it in lot.daemons if "resting" in it.stderr()] == []
 
 
 def admits(lot: AttendedLot, plate: str) -> bool:
