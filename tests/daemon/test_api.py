@@ -18,10 +18,11 @@ from hypothesis import strategies as st
 
 import parkingd
 from parkingd.protocol.api.commands import ROLES
+from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX, IMPORT_ROWS_MAX
 from parkingd.web.api.arguments import parameters_of
+from parkingd.web.api.body_limits import BODY_BYTES_MAX, body_bytes_max
 from parkingd.web.api.capacity import Capacity
 from parkingd.web.api.openapi import STATUS_OF_CODE
-from parkingd.web.api.service import BODY_BYTES_MAX
 from parkingd.web.api.verbs import VERBS
 from tests.support.api import AIMED, ALERT, CAMERAS, TOKENS, Api, blocks, tokens
 from tests.support.certificates import make_certificate
@@ -393,3 +394,28 @@ def test_with_a_certificate_the_api_speaks_https_only(cluster: Cluster) -> None:
         for close in ({}, {"Connection": "close"}):
             assert connection.ask("/v1/lot", **close).document["kind"] == "Lot"
     gary.stop()
+
+
+def _escaped(arguments: dict[str, str]) -> bytes:
+    """A JSON object in its longest spelling, with six bytes for each character of a text."""
+    texts = {name: "".join(f"\\u{ord(it):04x}" for it in text) for name, text in arguments.items()}
+    return ("{" + ",".join(f'"{name}":"{text}"' for name, text in texts.items()) + "}").encode()
+
+
+def test_a_file_of_devices_may_have_its_documented_size(gary: Daemon) -> None:
+    body = _escaped({"file": "#" * DEVICE_FILE_BYTES_MAX, "dry_run": "true"})
+    status, document = Api(gary).ask("POST", "/v1/devices_apply", body)
+    assert status == 200, document
+
+
+def test_the_longest_texts_of_every_verb_fit_its_body() -> None:
+    for verb in VERBS.values():
+        texts = {it.name: "x" * it.schema.get("maxLength", 0) for it in parameters_of(verb)}
+        assert len(_escaped(texts)) <= body_bytes_max(verb), verb.name
+
+
+def test_a_full_batch_of_ordinary_rows_fits_its_body(gary: Daemon) -> None:
+    stay = dict.fromkeys(("time", "exit_time"), "2020-08-01T12:00:00.000000+02:00")
+    rows = [{"plate": "not a plate, so nothing is recorded", "gate": 1, **stay}] * IMPORT_ROWS_MAX
+    status, document = Api(gary).ask("POST", "/v1/import_rows", {"rows": rows})
+    assert status == 200, document

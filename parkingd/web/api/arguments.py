@@ -31,6 +31,7 @@ from parkingd.protocol.api.arguments import (
     Number,
     Text,
     ValueType,
+    check_list,
     past_cursor,
     required,
 )
@@ -232,10 +233,8 @@ PLATE_ROW: Final = (ROW[0], *map(_parameter, ENTRY_ARGUMENTS))
 def _rows(fields: tuple[Parameter, ...], name: str, value: object) -> list[Any]:
     """Read a list of objects with these fields. Each becomes a tuple of its row number, from 1, and
     its values."""
-    if not isinstance(value, list):
-        raise UsageError(f"{name} is not a list")
     rows = []
-    for line, row in enumerate(value, 1):
+    for line, row in enumerate(check_list(value, IMPORT_ROWS_MAX, name), 1):
         if not isinstance(row, dict):
             raise UsageError(f"row {line} is not an object")
         try:

@@ -28,6 +28,7 @@ from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.answers import Answers, document, wrong_role
+from parkingd.web.api.body_limits import body_bytes_max
 from parkingd.web.api.camera_contacts import CameraContacts
 from parkingd.web.api.camera_endpoint import CameraEndpoint, Upload
 from parkingd.web.api.camera_paths import camera_in
@@ -39,7 +40,7 @@ from parkingd.web.api.procedures import checked_arguments, needs_thread, perform
 from parkingd.web.api.request_arguments import read_arguments
 from parkingd.web.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
 from parkingd.web.api.tokens import CAMERA_ROLES, Tokens
-from parkingd.web.api.verbs import EVENTS, FILE_LENGTH_MAX, PATH_VERBS
+from parkingd.web.api.verbs import EVENTS, PATH_VERBS
 from parkingd.web.http.channel import Tls
 from parkingd.web.http.messages import (
     CLOSE,
@@ -52,12 +53,6 @@ from parkingd.web.http.messages import (
     options,
 )
 from parkingd.web.http.server import HttpServer, Route
-
-BODY_BYTES_MAX: Final = 16 * 1024
-"""The body limit of an ordinary request. The largest one carries an operator's reason."""
-
-ROWS_BYTES_MAX: Final = 64 * 1024
-"""The body limit of `import_rows`, `list_rows` and `try_camera`: one control socket request."""
 
 CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 """The largest camera message: three images of 2 MB, each a third larger in base64."""
@@ -185,12 +180,12 @@ class ApiService:
         capacity = self._capacity
         query = parse_qs(request.query)
         answer = partial(self._answer, answers, verb)
-        bytes_max = ROWS_BYTES_MAX if verb.name.endswith(("_rows", "_camera")) else BODY_BYTES_MAX
+        bytes_max = body_bytes_max(verb)
         if needs_thread(verb, query):
             return Route(
                 capacity.others,
                 partial(answer, self._perform),
-                bytes_max + (FILE_LENGTH_MAX if verb.name == "list_preview" else 0),
+                bytes_max,
                 may_wait=not verb.changes,
                 is_large=True,
             )
