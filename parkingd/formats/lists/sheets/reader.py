@@ -15,13 +15,16 @@ import io
 import json
 import resource
 import sys
+import tempfile
 from collections.abc import Callable, Iterator
+from pathlib import Path
 from zipfile import ZipFile
 
 from python_calamine import (
     CalamineError,
     CalamineWorkbook,
     MergedCellsNotSupported,
+    PasswordError,
     SheetMetadata,
     SheetVisibleEnum,
 )
@@ -84,6 +87,21 @@ def _rows(
         yield row
 
 
+def _has_password(content: bytes) -> bool:
+    """Whether the file is encrypted. calamine says so only if a file name tells it the format."""
+    with tempfile.TemporaryDirectory() as folder:
+        for suffix in (".xlsx", ".xls", ".ods"):
+            path = Path(folder, f"list{suffix}")
+            path.write_bytes(content)
+            try:
+                CalamineWorkbook.from_path(path).close()
+            except PasswordError:
+                return True
+            except CalamineError:
+                continue
+    return False
+
+
 def _main(memory_bytes: int, cpu_s: int) -> int:
     _limit(resource.RLIMIT_CORE, 0)
     _limit(resource.RLIMIT_DATA, memory_bytes)
@@ -97,7 +115,8 @@ def _main(memory_bytes: int, cpu_s: int) -> int:
             for row in _rows(workbook, about, appearances.pop(about.name, None)):
                 sys.stdout.write(f"{json.dumps(row)}\n")
     except CalamineError as error:
-        print(error, file=sys.stderr)
+        cause = "it has a password; save it without one" if _has_password(content) else error
+        print(cause, file=sys.stderr)
         return 1
     return 0
 

@@ -222,3 +222,30 @@ def test_a_broken_installation_is_not_taken_for_a_stray_cell(
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
     with pytest.raises(UsageError, match="spreadsheet: ImportError: wrong ELF class"):
         Workbook(workbook([["plate"], ["A1"]]), NO_CHOICES)
+
+
+def _with_password(suffix: str) -> io.BytesIO:
+    """A file with the mark that its format has for encrypted content."""
+    folder = Path(__file__).parent / "workbooks"
+    if suffix == "ods":
+        end = "</manifest:manifest>"
+        entry = "<manifest:file-entry><manifest:encryption-data/></manifest:file-entry>"
+        with ZipFile(folder / "residents.ods") as archive:
+            files = {it: archive.read(it).decode() for it in ("mimetype", "META-INF/manifest.xml")}
+        return zipped({name: text.replace(end, entry + end) for name, text in files.items()})
+    content = (folder / "residents.xls").read_bytes()
+    if suffix == "xls":  # The record FILEPASS takes the place of INTERFACEHDR.
+        return io.BytesIO(content.replace(b"\xe1\0\x02\0\xb0\x04", b"\x2f\0\x02\0\x01\0", 1))
+    # An encrypted .xlsx file is a compound file, like an .xls file, with another stream.
+    old, new = (
+        name.encode("utf-16-le").ljust(64, b"\0") + bytes([2 * len(name) + 2])
+        for name in ("Workbook", "EncryptedPackage")
+    )
+    return io.BytesIO(content.replace(old, new))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("suffix", ["xlsx", "xls", "ods"])
+def test_a_password_is_named_as_the_cause(suffix: str) -> None:
+    with pytest.raises(UsageError, match="has a password; save it without one"):
+        Workbook(_with_password(suffix), NO_CHOICES)
