@@ -317,8 +317,13 @@ class PastEvent:
     member: Omitted[str]
     replica: Omitted[HexReplica]
     dot: Omitted[HexDot]
+    """``[replica, seq]``, the id of what one node has recorded. If several nodes have recorded a
+    passage, each copy has its own."""
     reason: Omitted[str]
     request: Omitted[bytes]
+    """The request id, which is the same on every node. With the direction, it identifies a passage
+    within 24 hours; without a request id, ``dot`` does. ``forget`` removes it. See
+    docs/programs/mirror.md."""
     more: Omitted[int]
     """The change in the number of cars inside, where it differs from the default of the type."""
     # Cars.
@@ -484,7 +489,8 @@ class ListPreview:
 
 @frozen
 class PastList:
-    """One page of the combined journal of all nodes."""
+    """One page of the combined journal of all nodes, by time. An event that arrives late is
+    inserted among older ones, so follow ``journal`` to get every new event."""
 
     items: tuple[PastEvent, ...]
     next: str | None

@@ -10,9 +10,10 @@ Each type of line implies a change of the number of cars inside, and these chang
 number. A line with a different effect has the actual change in its details. For example, a car that
 enters again after a missed exit has two entries but counts once.
 
-An occurrence for a replicated event carries the event's dot, so a program that follows several
-nodes can deduplicate lines. A request that several nodes have recorded has one line, that of the
-first event to arrive. A snapshot contains state and no events, and yields one occurrence.
+An occurrence for a replicated event carries the event's dot. A request that several nodes have
+recorded has one line, that of the first event to arrive, so its dot differs between journals. A
+program that follows several nodes therefore deduplicates by the request id: see
+docs/programs/mirror.md. A snapshot contains state and no events, and yields one occurrence.
 """
 
 from __future__ import annotations
