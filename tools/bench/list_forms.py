@@ -20,9 +20,10 @@ class Form(NamedTuple):
 
 
 BASIC_FORM: Final = Form("plate,gate,time\n", "{plate},{gate},{utc}\n")
+JSON_FORM: Final = Form("", '{{"plate": "{plate}", "gate": {gate}}}\n')
 FORMS: Final = {
     "CSV without times": Form("plate,gate\n", "{plate},{gate}\n"),
-    "JSON lines without times": Form("", '{{"plate": "{plate}", "gate": {gate}}}\n'),
+    "JSON lines without times": JSON_FORM,
     "JSON lines with a zone": Form("", '{{"plate": "{plate}", "gate": {gate}, "time": "{utc}"}}\n'),
     "ISO times with a zone": BASIC_FORM,
     "ISO times without a zone": Form("plate,gate,time\n", "{spaced},{gate},{came:%F %T}\n"),

@@ -1,4 +1,4 @@
-"""``parkingd-ctl import`` of a CSV file.
+"""``parkingd-ctl import`` of a CSV file, or of JSON lines.
 
 The file has plate, gate and time. Processor time covers the command and all three nodes.
 
@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import os
 import subprocess
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
 from tools.bench.cars import begin_wait, end_wait
 from tools.bench.figures import BenchError, Figure
-from tools.bench.list_forms import BASIC_FORM, FORMS, write_list
+from tools.bench.list_forms import BASIC_FORM, FORMS, JSON_FORM, Form, write_list
 from tools.bench.processes import Lot, ctl_command, processor_s
 
 CARS: Final = 100_000
@@ -24,33 +25,46 @@ WAIT_S: Final = 120.0
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
-    """Measure the processor time, and its breakdown by process."""
+    """Measure a CSV file on three nodes, and every form of list on one."""
     count = CARS_QUICK if quick else CARS
+    return [
+        *_measure_three_nodes("ctlimport", BASIC_FORM, runs, count),
+        *(figure for name in FORMS for figure in _measure_form(name, runs, count)),
+    ]
+
+
+def measure_json(runs: int, *, quick: bool) -> list[Figure]:
+    """Measure JSON lines on three nodes."""
+    return _measure_three_nodes("jsonimport", JSON_FORM, runs, CARS_QUICK if quick else CARS)
+
+
+def _measure_three_nodes(row: str, form: Form, runs: int, count: int) -> list[Figure]:
+    """Measure the elapsed time, the processor time, and its breakdown by process."""
+    elapsed = []
     parts: dict[str, list[float]] = {"the command": [], "the node": [], "each other node": []}
     for run in range(runs):
         with Lot() as lot:
             nodes = lot.start_all("ann", "bob", "cid")
-            path = lot.home / "cars.csv"
-            write_list(path, BASIC_FORM, run, count)
+            path = lot.home / "cars"
+            write_list(path, form, run, count)
             clients = [node.connect() for node in nodes]
             before = [processor_s(node.pid) for node in nodes]
+            begun_s = time.monotonic()
             parts["the command"].append(_cpu_s(_import_command(path), lot.environment()))
             for client in clients:
                 end_wait(client, begin_wait(client, count, WAIT_S), WAIT_S)
+            elapsed.append(time.monotonic() - begun_s)
             used = [processor_s(node.pid) - then for node, then in zip(nodes, before, strict=True)]
             parts["the node"].append(used[0])
             parts["each other node"].append(sum(used[1:]) / len(used[1:]))
     whole = tuple(
         command + node + 2 * other for command, node, other in zip(*parts.values(), strict=True)
     )
-    what = f"CPU of `parkingd-ctl import`, {count:,} rows on three nodes"
+    what = f"`parkingd-ctl import`, {count:,} rows on three nodes"
     return [
-        Figure("ctlimport", what, "s", whole),
-        *(
-            Figure("ctlimport", f"  share of {whose}", "s", tuple(seconds))
-            for whose, seconds in parts.items()
-        ),
-        *(figure for name in FORMS for figure in _measure_form(name, runs, count)),
+        Figure(row, f"{what}, until all have them", "s", tuple(elapsed)),
+        Figure(row, f"CPU of {what}", "s", whole),
+        *(Figure(row, f"  share of {whose}", "s", tuple(cpu)) for whose, cpu in parts.items()),
     ]
 
 
