@@ -456,11 +456,14 @@ class Replica:
         return fresh
 
     def _apply_entries(self, run: Run) -> PlainEntries | None:
-        """Apply these consecutive events in one step, if all are plain entries that are new here.
-        Otherwise return None: the caller must then apply them one by one."""
+        """Apply these consecutive events in one step, if all are plain entries that are new here,
+        after any known ones. Otherwise return None: the caller must then apply them one by one."""
         origin, first, packed = run
         context, erased = self.state.context, self.state.stays.erased
-        if origin == self.id or first != context.highest(origin) + 1:
+        # A member that lags gets events both by push and by anti-entropy, in runs that overlap.
+        known = max(0, context.upto(origin) + 1 - first)
+        first, packed = first + known, packed[known:]
+        if not packed or origin == self.id or first != context.highest(origin) + 1:
             return None
         if origin == AGREED and first != self.agreed_position + 1:
             return None

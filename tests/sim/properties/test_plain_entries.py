@@ -149,9 +149,10 @@ def replica_with(events: list[Event]) -> Replica:
 @given(
     st.lists(st.tuples(st.integers(1, 60), known), max_size=8),
     st.lists(st.tuples(st.integers(1, 60), entered), min_size=8, max_size=20),
+    st.integers(0, 7),
 )
 def test_applying_a_run_of_entries_equals_applying_each_event(
-    before: list[tuple[int, Enter | Exit]], run: list[tuple[int, Enter]]
+    before: list[tuple[int, Enter | Exit]], run: list[tuple[int, Enter]], overlap: int
 ) -> None:
     held = [Event(OTHER, n, from_ms(time), body) for n, (time, body) in enumerate(before, 1)]
     packed = [
@@ -159,7 +160,11 @@ def test_applying_a_run_of_entries_equals_applying_each_event(
         for n, (time, body) in enumerate(run, 1)
     ]
     at_once, one_by_one = replica_with(held), replica_with(held)
+    for replica in (at_once, one_by_one):
+        replica.apply_run(Run(ORIGIN, 1, tuple(packed[:overlap])))
     fresh = at_once.apply_run(Run(ORIGIN, 1, tuple(packed)))
+    assert isinstance(fresh, PlainEntries)
+    assert not at_once.apply_run(Run(ORIGIN, 1, tuple(packed)))
     alone = [one_by_one.apply_run(Run(ORIGIN, n, (each,))) for n, each in enumerate(packed, 1)]
     assert list(fresh) == [event for events in alone for event in events]
     assert at_once.state.stays.records() == one_by_one.state.stays.records()
