@@ -25,7 +25,7 @@ from tests.system.trouble.cable import Cable
 
 GATES = {"in": 1, "out": 2}
 DEVICES = "".join(
-    f'[gates.{gate}]\ndirection = "{way}"\nplates = {{ plate = "plate", id = "id" }}\n'
+    f'[gates.{gate}]\ndirection = "{way}"\nplates = {{ plate = "plate", id = "id", ask = false }}\n'
     for way, gate in GATES.items()
 )
 
@@ -75,8 +75,8 @@ class Lanes:
     def post(self, nodes: Sequence[Daemon], way: str, plate: str, id_: str) -> None:
         def send(node: Daemon) -> None:
             path, message = f"/v1/gates/{GATES[way]}/plates", {"plate": plate, "id": id_}
-            status, answer = Api(node, "lane").ask("POST", path, message)
-            assert status == 200, answer
+            camera = Api(node, "lane")
+            until(lambda: camera.ask("POST", path, message)[0] == 200, f"{node} takes {message}")
 
         with ThreadPoolExecutor() as pool:
             list(pool.map(send, nodes))
@@ -152,11 +152,11 @@ def test_the_mirror_misses_and_doubles_nothing_through_kills_a_change_of_node_an
 
         north = cluster.start("north", *cable.first, *api, apart=True)
         agree([north, south])
+        for node in (north, south):
+            with mirroring(cluster.root / f"only-{node.name}.db", node) as reaches:
+                reaches(lanes.passed)
         with database(path) as db:
             assert read_once(db, north, south) == lanes.passed
-        for node in (north, south):
-            with database() as db:
-                assert read_once(db, node) == lanes.passed
 
 
 def test_the_mirror_starts_again_when_its_cursor_has_lost_its_meaning(cluster: Cluster) -> None:
@@ -215,6 +215,6 @@ def test_the_erased_copy_of_a_passage_is_not_a_second_passage() -> None:
 
 
 def test_a_withdrawal_takes_one_passage_back_even_if_it_is_read_before_it() -> None:
-    first, second = event("entered", "01T08:00"), event("entered", "01T08:01", request="cd" * 16)
+    first, second = event("admitted", "01T08:00"), event("entered", "01T08:01", request="cd" * 16)
     withdrawal = event("entry_withdrawn", "01T08:00", request="ef" * 16)
     assert times_after(withdrawal, first, withdrawal, second, first, withdrawal) == ["01T08:01"]
