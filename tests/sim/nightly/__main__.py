@@ -1,0 +1,90 @@
+"""Plays nightly imports on the releases and on the tree, and groups the differences by cause."""
+
+from __future__ import annotations
+
+import shlex
+import sys
+from argparse import ArgumentParser
+from collections import Counter, defaultdict
+from contextlib import ExitStack
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from textwrap import indent
+
+from tests import ROOT
+from tests.sim.nightly.judge import faults, findings, true_nights
+from tests.sim.nightly.nights import Keeper
+from tests.sim.nightly.versions import OTHER_DATES, Version
+from tests.system.upgrade.release import unpack
+
+RELEASES = ("0.5.0", "0.6.0")
+TREE = "tree"
+
+
+def main():
+    parser = ArgumentParser(prog="python -m tests.sim.nightly", description=__doc__)
+    parser.add_argument("--seeds", default="0:200", metavar="FIRST:END")
+    parser.add_argument("--tree", type=Path, default=ROOT, help="another source directory")
+    parser.add_argument("--trace", action="store_true", help="also print the earlier nights")
+    args = parser.parse_args()
+    seeds = range(*map(int, args.seeds.split(":")))
+    right, cases = Counter(), defaultdict(list)
+    for seed, keeper, outcomes in _played(seeds, args.tree.resolve()):
+        for name, it in outcomes.items():
+            right[name] += true_nights(keeper, it) == len(keeper.nights)
+        for found in findings(keeper, {it: outcomes[it] for it in RELEASES}, outcomes[TREE]):
+            shown = range(0 if args.trace else found.night, found.night + 1)
+            story = "\n".join(line for it in shown for line in _story(keeper, outcomes, it))
+            cases[found.is_failure, found.cause].append((seed, story))
+    _report(cases)
+    print(f"of {len(seeds)} sequences, read rightly:", *(f"{k}: {n}" for k, n in right.items()))
+    if not all(right[it] for it in RELEASES):
+        print("FAILED: a release read no sequence rightly, so too little was compared")
+        return 1
+    return int(any(is_failure for is_failure, _ in cases))
+
+
+def _played(seeds, tree):
+    """Yields each seed, its keeper, and the outcomes by version."""
+    with TemporaryDirectory() as name, ExitStack() as stack:
+        folder, versions = Path(name), {}
+        for it in RELEASES:
+            unpack(it, folder / it)
+            versions[it] = stack.enter_context(Version(folder / it, folder / f"home-{it}"))
+        versions[TREE] = stack.enter_context(Version(tree, folder / "home", OTHER_DATES))
+        for seed in seeds:
+            keeper = Keeper(seed)
+            for version in versions.values():
+                version.send(keeper.layout, keeper.nights)
+            yield seed, keeper, {it: version.receive() for it, version in versions.items()}
+
+
+def _story(keeper, outcomes, number):
+    layout, night = keeper.layout, keeper.nights[number]
+    yield f"night {number + 1}, {night.day}"
+    for words in (*night.by_hand, layout.command):
+        yield f"$ parkingd-ctl {shlex.join(words)}"
+    yield indent(layout.text(night.rows).rstrip("\n"), "  | ")
+    for name, nights in outcomes.items():
+        outcome = nights[number]
+        wrong = dict.fromkeys(f"{it}: {kind}" for kind, it in faults(layout, night, outcome) if it)
+        yield "; ".join((f"{name}: status {outcome.status}", *wrong))
+        yield indent(outcome.messages.rstrip(), "    ")
+    statuses = (status for status, _ in outcomes[TREE][number].on_other_dates)
+    yield f"{TREE}'s status by days from then: {dict(zip(OTHER_DATES, statuses, strict=True))}"
+
+
+def _report(cases):
+    """Print the shortest example of each cause, and then all causes with their seeds."""
+    summary = []
+    for (is_failure, cause), examples in sorted(cases.items()):
+        heading = f"{'FAILED' if is_failure else 'noted'}: {cause}"
+        seed, story = min(examples, key=lambda it: len(it[1]))
+        print(f"{heading}\n  seed {seed}, {indent(story, '  ').lstrip()}\n")
+        seeds = " ".join(str(seed) for seed, _ in examples[:8])
+        summary.append(f"{len(examples):5} {heading}\n      seeds {seeds}")
+    print(*summary, sep="\n")
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,104 @@
+"""Compares the outcomes of one sequence of nights with the truth, and with each other.
+
+1. While a release has given the true list with status 0 on every night, so does the tree.
+2. Whether the tree refuses a file does not depend on the date.
+3. If the latest release refuses a file, and the tree admits one of its blocked or expired cars,
+   the tree warns of that column. With the warning, the case is reported but is no failure.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import NamedTuple
+
+_REFUSED = 2
+_COLUMN_OF_OBSTACLE = {"blocked": "access", "expired": "until"}
+
+
+class Finding(NamedTuple):
+    cause: str
+    """It is the same for similar findings."""
+    night: int
+    is_failure: bool = True
+
+
+def faults(layout, night, outcome):
+    """Yields each difference from the truth, as its kind and its plate."""
+    if outcome.status:
+        yield f"status {outcome.status}: {_gist(outcome.messages)}", ""
+        return
+    for car in night.cars:
+        for day, admitted in zip(night.visits, outcome.admitted, strict=True):
+            obstacle = car.obstacle(day)
+            if obstacle and car.plate in admitted:
+                yield f"{car.history} is admitted, although {obstacle}", car.plate
+            elif not obstacle and car.plate not in admitted:
+                yield f"{car.history} is denied", car.plate
+        if car.has_row and not car.obstacle(night.day):
+            entry = outcome.entries.get(car.plate, {})
+            if car.group and entry.get("group") != car.group:
+                yield "a wrong group", car.plate
+            if layout.keeps_holders and entry.get("holder") != car.holder:
+                yield "a wrong holder", car.plate
+
+
+def true_nights(keeper, outcomes):
+    """The number of nights before the first fault."""
+    for number, (night, outcome) in enumerate(zip(keeper.nights, outcomes, strict=True)):
+        if any(faults(keeper.layout, night, outcome)):
+            return number
+    return len(outcomes)
+
+
+def findings(keeper, releases, tree):
+    """At most one finding for each rule. ``releases`` has the outcomes by version, oldest first."""
+    latest = list(releases.values())[-1]
+    rules = (
+        _lost_readings(keeper, releases, tree),
+        _refusals_by_date(tree),
+        sorted(_lost_refusals(keeper, latest, tree), key=lambda it: not it.is_failure),
+    )
+    return [first for rule in rules if (first := next(iter(rule), None))]
+
+
+def _lost_readings(keeper, releases, tree):
+    number = true_nights(keeper, tree)
+    if right := [name for name, it in releases.items() if true_nights(keeper, it) > number]:
+        kind, _ = next(faults(keeper.layout, keeper.nights[number], tree[number]))
+        yield Finding(f"right only in {' and '.join(right)}: {kind}", number)
+
+
+def _refusals_by_date(tree):
+    for number, outcome in enumerate(tree):
+        runs = [(outcome.status, outcome.messages), *outcome.on_other_dates]
+        refusals = [messages for status, messages in runs if status == _REFUSED]
+        if 0 < len(refusals) < len(runs):
+            yield Finding(f"refused only on some dates: {_gist(refusals[0])}", number)
+
+
+def _lost_refusals(keeper, release, tree):
+    layout = keeper.layout
+    for number, (night, old, new) in enumerate(zip(keeper.nights, release, tree, strict=True)):
+        if old.status != _REFUSED or new.status == _REFUSED:
+            continue
+        obstacles = {
+            car.obstacle(day)
+            for day, admitted in zip(night.visits, new.admitted, strict=True)
+            for car in night.cars
+            if car.has_row and car.plate in admitted
+        }
+        warnings = re.findall(r"warning: (?!unused columns).*", new.messages)
+        for obstacle, meaning in _COLUMN_OF_OBSTACLE.items():
+            if obstacle in obstacles and layout.has(meaning):
+                is_named = any(layout.label(meaning) in it for it in warnings)
+                cause = f"{obstacle} car admitted {'with' if is_named else 'without'} a warning"
+                cause += f"; formerly refused: {_gist(old.messages)}"
+                yield Finding(cause, number, is_failure=not is_named)
+
+
+def _gist(messages):
+    """The first error, without the names and numbers of its file."""
+    lines = messages.splitlines()
+    errors = (it for it in lines if re.match(r"parkingd-ctl: (?!warning)|list\.\w+:\d+: ", it))
+    error = next(errors, lines[-1]).removeprefix("parkingd-ctl: ")
+    return re.sub(r"list\.\w+[:\d]* ", "", re.sub(r"'[^']*'(, '[^']*')*|\b\d+\b(?!:)", "_", error))

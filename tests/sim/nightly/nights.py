@@ -1,0 +1,134 @@
+"""Draws a keeper's true list, and how it changes from night to night.
+
+Nothing here comes from the product, so that the truth cannot share a fault with the importer.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import date, timedelta
+from random import Random
+from typing import NamedTuple
+
+from tests.sim.nightly import vocabulary
+from tests.sim.nightly.layout import Layout
+
+_FIRST_DAY = date(2027, 1, 1)
+"""It is later than the clock of a new scripted node."""
+_VISITS = (0, 12, 500)
+"""In days from a night: when the cars come, if no further file is imported."""
+
+
+@dataclass(frozen=True)
+class Car:
+    written_plate: str
+    """Empty for a holder without a car."""
+    region: str
+    holder: str
+    group: str
+    first_day: date | None = None
+    last_day: date | None = None
+    is_blocked: bool = False
+    is_listed: bool = True
+    has_row: bool = True
+    history: str = "a car"
+    """The last change of its access, for reports."""
+
+    @property
+    def plate(self):
+        return "".join(filter(str.isalnum, self.written_plate))
+
+    def obstacle(self, day):
+        """Why the car is denied on this day, or None."""
+        obstacles = {
+            "not listed": not self.is_listed,
+            "blocked": self.is_blocked,
+            "expired": self.last_day and self.last_day < day,
+            "early": self.first_day and self.first_day > day,
+        }
+        return next((name for name, applies in obstacles.items() if applies), None)
+
+
+class Night(NamedTuple):
+    day: date
+    by_hand: list[list[str]]
+    """An attendant's commands since the previous import."""
+    rows: list[list[str]]
+    cars: list[Car]
+    """The truth after the import, with the cars that have left."""
+
+    @property
+    def visits(self):
+        return [self.day + timedelta(it) for it in _VISITS]
+
+
+class Keeper:
+    def __init__(self, seed):
+        self._rng = Random(seed)
+        self.layout = Layout(self._rng)
+        self._day = _FIRST_DAY + timedelta(self._rng.randrange(365))
+        self._plate_form = self._rng.choice(vocabulary.PLATES)
+        self._holders = [f"{a} {b}" for a in vocabulary.FIRMS for b in vocabulary.LEGAL_FORMS]
+        self._rng.shuffle(self._holders)
+        if self._has(0.12):
+            self._holders.insert(
+                -self._rng.randint(1, 5), self._rng.choice(vocabulary.NAMES_LIKE_DENIALS)
+            )
+        self._cars: list[Car] = []
+        self.nights = [self._night(number) for number in range(self._rng.randint(3, 5))]
+
+    def _has(self, chance):
+        return self._rng.random() < chance
+
+    def _in_days(self, least, most):
+        return self._day + timedelta(self._rng.randint(least, most))
+
+    def _night(self, number):
+        self._day += timedelta(self._rng.choice((1, 1, 1, 3, 20)))
+        self._by_hand = []
+        # The first car stays as it is, so that no file is empty or blocks every car.
+        cars = [*self._cars[:1], *map(self._changed, self._cars[1:])]
+        for _ in range(self._rng.randint(0, 2) if number else self._rng.randint(2, 6)):
+            cars.append(self._newcomer(is_first=not cars))
+        self._cars = cars
+        rows = self.layout.rows([it for it in cars if it.has_row], self._day)
+        return Night(self._day, self._by_hand, rows, [it for it in cars if it.plate])
+
+    def _newcomer(self, is_first):
+        layout, rng = self.layout, self._rng
+        symbols = {"A": "BCDFGHJKLMNPRSTVWXZ", "0": "0123456789", "1": "123456789"}
+        plate = "".join(rng.choice(symbols.get(it, it)) for it in self._plate_form)
+        if layout.has_rows_without_car and not is_first and self._has(0.3):
+            plate = ""
+        group = self._rng.choice(vocabulary.GROUPS) if layout.has("group") else layout.group
+        car = Car(plate, self._rng.choice(vocabulary.REGIONS), self._holders.pop(), group)
+        if car.holder in vocabulary.NAMES_LIKE_DENIALS:
+            car = replace(car, history="a holder whose name is a word of denial")
+        if layout.has("from"):
+            car = replace(car, first_day=self._in_days(*((-30, 0) if self._has(0.7) else (1, 9))))
+        if layout.has("until") and self._has(0.93):
+            is_over = self._has(0.15) and not (is_first or car.first_day)
+            car = replace(car, last_day=self._in_days(*((-60, -1) if is_over else (9, 90))))
+        if layout.kind == "blocks" and plate:
+            self._by_hand.append(["list", "add", car.plate])
+        is_debtor = layout.kind == "billing" and not is_first and self._has(0.25)
+        return replace(car, is_blocked=is_debtor or layout.kind == "blocks")
+
+    def _changed(self, car):
+        layout = self.layout
+        if not (car.has_row and car.is_listed and car.plate):
+            return car
+        if self._has(0.1):
+            is_cancelled = layout.kind == "bookings" and layout.replaces
+            is_listed = not layout.replaces
+            return replace(car, has_row=is_cancelled, is_listed=is_listed, history="a leaver")
+        if car.last_day and car.last_day < self._day + timedelta(20) and self._has(0.5):
+            car = replace(car, last_day=self._in_days(30, 90))
+        if layout.kind == "billing" and self._has(0.5 if car.is_blocked else 0.15):
+            history = "a debtor who has paid" if car.is_blocked else "a new debtor"
+            return replace(car, is_blocked=not car.is_blocked, history=history)
+        if layout.kind in ("bookings", "plain") and not car.is_blocked and self._has(0.06):
+            region = ["--region", car.region] if layout.has("region") else []
+            self._by_hand.append(["list", "add", car.plate, *region, "--deny"])
+            return replace(car, is_blocked=True, history="a car with an attendant's block")
+        return car
