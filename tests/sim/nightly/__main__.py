@@ -51,7 +51,7 @@ def _played(seeds, tree):
         for it in RELEASES:
             unpack(it, folder / it)
             versions[it] = stack.enter_context(Version(folder / it, folder / f"home-{it}"))
-        versions[TREE] = stack.enter_context(Version(tree, folder / "home", OTHER_DATES))
+        versions[TREE] = stack.enter_context(Version(tree, folder / "home"))
         for seed in seeds:
             keeper = Keeper(seed)
             for version in versions.values():

@@ -1,9 +1,12 @@
 """Compares the outcomes of one sequence of nights with the truth, and with each other.
 
 1. While a release has given the true list with status 0 on every night, so does the tree.
-2. Whether the tree refuses a file does not depend on the date.
+2. Whether the tree refuses a file does not depend on the date. A refusal that every release makes
+   too may stay, if a warning announces it on the other dates.
 3. If the latest release refuses a file, and the tree admits one of its blocked or expired cars,
-   the tree warns of that column. With the warning, the case is reported but is no failure.
+   the tree warns of that column.
+
+The cases that rules 2 and 3 permit are reported, but are not failures.
 """
 
 from __future__ import annotations
@@ -12,6 +15,7 @@ import re
 from typing import NamedTuple
 
 _REFUSED = 2
+_ANNOUNCEMENT = "refuse the file"
 _COLUMN_OF_OBSTACLE = {"blocked": "access", "expired": "until"}
 
 
@@ -55,10 +59,11 @@ def findings(keeper, releases, tree):
     latest = list(releases.values())[-1]
     rules = (
         _lost_readings(keeper, releases, tree),
-        _refusals_by_date(tree),
-        sorted(_lost_refusals(keeper, latest, tree), key=lambda it: not it.is_failure),
+        _refusals_by_date(releases, tree),
+        _lost_refusals(keeper, latest, tree),
     )
-    return [first for rule in rules if (first := next(iter(rule), None))]
+    worst = (max(rule, key=lambda it: it.is_failure, default=None) for rule in rules)
+    return list(filter(None, worst))
 
 
 def _lost_readings(keeper, releases, tree):
@@ -68,12 +73,18 @@ def _lost_readings(keeper, releases, tree):
         yield Finding(f"right only in {' and '.join(right)}: {kind}", number)
 
 
-def _refusals_by_date(tree):
+def _refusals_by_date(releases, tree):
     for number, outcome in enumerate(tree):
-        runs = [(outcome.status, outcome.messages), *outcome.on_other_dates]
-        refusals = [messages for status, messages in runs if status == _REFUSED]
-        if 0 < len(refusals) < len(runs):
-            yield Finding(f"refused only on some dates: {_gist(refusals[0])}", number)
+        refusals = {n: text for n, (status, text) in enumerate(outcome.runs) if status == _REFUSED}
+        others = [text for status, text in outcome.runs if status != _REFUSED]
+        if refusals and others:
+            olds = (it[number].runs[n] for it in releases.values() for n in refusals)
+            is_kept = all(status == _REFUSED for status, _ in olds)
+            is_announced = all(_ANNOUNCEMENT in it for it in others)
+            cause = f"refused only on some dates, {'as' if is_kept else 'unlike'} in the releases,"
+            cause += f" {'with' if is_announced else 'without'} notice: "
+            cause += _gist(min(refusals.values()))
+            yield Finding(cause, number, is_failure=not (is_kept and is_announced))
 
 
 def _lost_refusals(keeper, release, tree):

@@ -37,6 +37,7 @@ class Layout:
         self.kind = rng.choices(("billing", "bookings", "plain", "blocks"), (9, 2, 8, 1))[0]
         self.columns: list[Column] = []
         self.keeps_holders = False
+        self.explains_limits = not self._has(0.4 if self.header in ("odd", "missing") else 0.08)
         self._draw_columns()
         self._draw_flags()
         self.cameras_send_region = self._has(0.3)
@@ -52,7 +53,7 @@ class Layout:
     def label(self, meaning):
         """How a message names the column with this meaning."""
         (number,) = (n for n, it in enumerate(self.columns, 1) if it.meaning == meaning)
-        return f"column {number}" if self.header == "missing" else self.columns[number - 1].name
+        return repr(str(number) if self.header == "missing" else self.columns[number - 1].name)
 
     def rows(self, cars, day):
         rows = [[self._cell(column, car, day) for column in self.columns] for car in cars]
@@ -87,7 +88,9 @@ class Layout:
                 name = rng.choice(vocabulary.ODD_NAMES[field]) if is_odd else usual[field]
                 self.columns.append(Column(name, field))
         if self.kind == "billing":
-            name, *self._words, self._explained = rng.choice(vocabulary.ACCESS)
+            odd = [it for it in vocabulary.ACCESS if it[-1] in ("access", "blocked")]
+            choices = odd if self.header == "odd" else vocabulary.ACCESS
+            name, *self._words, self._explained = rng.choice(choices)
             self.columns.append(Column(name, "access"))
         elif self.kind == "bookings":
             name, *self._words = rng.choice(vocabulary.BOOKINGS)
@@ -111,7 +114,8 @@ class Layout:
                     self.command += ["--column", f"ignore={reference}"]
             else:
                 is_odd = name in vocabulary.ODD_NAMES[meaning]
-                is_chosen = self._has(0.85 if is_odd or meaning in ("holder", "group") else 0.15)
+                is_chosen = self._has(0.9 if is_odd or meaning in ("holder", "group") else 0.3)
+                is_chosen &= self.explains_limits or meaning not in ("from", "until")
                 if is_chosen:
                     self.command += ["--column", f"{meaning}={reference}"]
                 self.keeps_holders |= meaning == "holder" and (is_chosen or name == "Holder")
@@ -126,7 +130,7 @@ class Layout:
             self.command += ["--group", self.group, *(["--replace"] if self.replaces else [])]
 
     def _explain_access(self, reference):
-        explained = self._explained.split() if self._has(0.9) else []
+        explained = self._explained.split() if self.explains_limits else []
         for field in ("access", "blocked"):
             if field in explained:
                 self.command += ["--column", f"{field}={reference}"]

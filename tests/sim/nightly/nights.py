@@ -38,6 +38,11 @@ class Car:
     def plate(self):
         return "".join(filter(str.isalnum, self.written_plate))
 
+    @property
+    def may_owe(self):
+        """A release that takes a name for a denial would block such a debtor by accident."""
+        return self.holder not in vocabulary.NAMES_LIKE_DENIALS
+
     def obstacle(self, day):
         """Why the car is denied on this day, or None."""
         obstacles = {
@@ -111,7 +116,7 @@ class Keeper:
             car = replace(car, last_day=self._in_days(*((-60, -1) if is_over else (9, 90))))
         if layout.kind == "blocks" and plate:
             self._by_hand.append(["list", "add", car.plate])
-        is_debtor = layout.kind == "billing" and not is_first and self._has(0.25)
+        is_debtor = layout.kind == "billing" and not is_first and self._has(0.25) and car.may_owe
         return replace(car, is_blocked=is_debtor or layout.kind == "blocks")
 
     def _changed(self, car):
@@ -124,7 +129,7 @@ class Keeper:
             return replace(car, has_row=is_cancelled, is_listed=is_listed, history="a leaver")
         if car.last_day and car.last_day < self._day + timedelta(20) and self._has(0.5):
             car = replace(car, last_day=self._in_days(30, 90))
-        if layout.kind == "billing" and self._has(0.5 if car.is_blocked else 0.15):
+        if layout.kind == "billing" and self._has(0.5 if car.is_blocked else 0.15) and car.may_owe:
             history = "a debtor who has paid" if car.is_blocked else "a new debtor"
             return replace(car, is_blocked=not car.is_blocked, history=history)
         if layout.kind in ("bookings", "plain") and not car.is_blocked and self._has(0.06):

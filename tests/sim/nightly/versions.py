@@ -27,13 +27,16 @@ class Outcome(NamedTuple):
     on_other_dates: list[tuple[int, str]]
     """The status and the messages of each dry run."""
 
+    @property
+    def runs(self):
+        return [(self.status, self.messages), *self.on_other_dates]
+
 
 class Version:
     """A context manager. `send` and `receive` are separate, so that versions work in parallel."""
 
-    def __init__(self, source: Path, home: Path, other_dates=()):
+    def __init__(self, source: Path, home: Path):
         home.mkdir()
-        self._shifts_s = [days * _DAY_S for days in other_dates]
         environment = {"PYTHONPATH": str(source), "PYTHONPYCACHEPREFIX": str(home / "cache")}
         environment |= {"HOME": str(home), "PATH": os.defpath, "TZ": "UTC", "LC_ALL": "C.UTF-8"}
         self._process = subprocess.Popen(
@@ -62,7 +65,7 @@ class Version:
         results, outcomes = iter(json.loads(line)), []
         for steps in self._steps_by_night:
             _, _, *commands, imported = (next(results) for _ in steps)
-            by_hand = len(commands) - len(self._shifts_s)
+            by_hand = len(commands) - len(OTHER_DATES)
             assert all(it == 0 for it, _ in commands[:by_hand]), commands
             outcomes.append(Outcome(*imported, commands[by_hand:]))
         return outcomes
@@ -73,7 +76,7 @@ class Version:
             ("wait", _seconds(night.day, hour=2)),
             ("write", layout.file_name, b64encode(layout.content(night.rows)).decode()),
             *(("ctl", words) for words in night.by_hand),
-            *(("ctl", [*layout.command, "--dry-run"], it) for it in self._shifts_s),
+            *(("ctl", [*layout.command, "--dry-run"], it * _DAY_S) for it in OTHER_DATES),
             ("imports", layout.command, [_seconds(it, hour=12) for it in night.visits], plates),
         ]
 
