@@ -21,7 +21,7 @@ class Access(Enum):
     ALLOW = "allow"
     TAUGHT_ALLOW = "taught allow"
     """The car may come in by the user's explanation of a word or column. That lifts a block only
-    if the user also explains how the file blocks cars."""
+    if the user has also explained how the file blocks cars."""
     DENY = "deny"
     IGNORE = "ignore"
     NOTHING = "nothing"

@@ -104,11 +104,6 @@ class Choices(NamedTuple):
         """The `folded` names of the columns that are not chosen by number."""
         return {folded(column) for _, column in self.columns if not column.isdecimal()}
 
-    @property
-    def teach_denial(self) -> bool:
-        """Whether a flag explains how the file blocks cars."""
-        return "deny" in dict(self.words).values() or "blocked" in dict(self.columns)
-
     def fields(self, names: Sequence[str]) -> dict[int, str]:
         """The chosen field, or `IGNORE`, by column index. Omits columns that ``names`` lacks."""
         found = ((_index_of(column, names), field) for field, column in self.columns)

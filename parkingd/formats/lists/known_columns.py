@@ -49,7 +49,6 @@ class Layout:
         chosen = choices.fields([column.name for column in columns])
         self.chosen = {columns[index]: field for index, field in chosen.items()}
         self.columns = [it for it in columns if it.name or it.words or it in self.chosen]
-        self.has_header = any(it.name for it in columns)
         words = {column.name: set(column.words) for column in columns}
         self.is_export = words.keys() >= _EXPORTED and words["access"] <= {"allow", "deny"}
         """Whether ``list export`` wrote the table, so that no cell needs a guess."""

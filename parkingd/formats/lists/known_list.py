@@ -162,6 +162,8 @@ class KnownList:
         """By line, the holder and the cells of each row that has no car."""
         self.taught_lines: set[int] = set()
         """The lines that allow their cars only by the user's explanation."""
+        self.has_chosen_blocks = "blocked" in dict(options.choices.columns)
+        """Whether the user has named a column in which yes blocks a car."""
         self._tables = Tables(self._records)
         self.rows += self._tables.invalid
         self.remarks = self._tables.remarks
@@ -369,7 +371,8 @@ class KnownList:
         if not layout.cars:  # The file is refused, and only its other questions matter.
             self._denials[record.line] = is_denied
             return True
-        lifts = record.line in self.taught_lines and self._options.choices.teach_denial
+        meanings = dict(self._options.choices.words).values()
+        lifts = record.line in self.taught_lines and "deny" in meanings
         filled = [it for it in layout.cars if not _has_no_car(it.cell(record), layout)]
         if not filled:
             self._add_without_car(record, layout)

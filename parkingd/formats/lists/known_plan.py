@@ -203,6 +203,7 @@ class ImportPlan:
     def _write(self, key: str, rows: list[PlateRow]) -> None:
         now_ms = self._now_ms
         before = self._listed.get(key, [])
+        rows = [it._replace(is_denied=False) if self._ends_own(it, before) else it for it in rows]
         after = self._merged(before, rows)
         write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
         if effective(after) == effective(before):  # An export has the effective periods.
@@ -235,6 +236,17 @@ class ImportPlan:
                 without_removals = written(without_removals, period, (), now_ms)
             if without_removals != after:
                 self.removals += [(key, it.start) for it in later]
+
+    def _ends_own(self, row: PlateRow, periods: Sequence[Ticket]) -> bool:
+        """Whether this row says no in the chosen column of blocks, and the plate has a block as an
+        earlier file would have set it. A block with another group or note is somebody else's."""
+        blocks = [it for it in periods if it.is_denied]
+        if not (blocks and self._file.has_chosen_blocks and row.line in self._file.taught_lines):
+            return False
+        return all(
+            is_same_group(it.group, row.group or it.group) and it.reason in ("", row.reason)
+            for it in blocks
+        )
 
     def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
         """The periods of one plate after its rows have been applied. Raises ValueError, or

@@ -52,8 +52,6 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
         elif _has_expiries(layout, column, now_ms):
             why = "has dates that may be expiries or starts"
             yield unclear_column(column.reference, why, *date_fields(layout, column))
-        elif column.has_yes_or_no and not layout.has_header:
-            yield about_yes_or_no(column)
         elif not is_known and (word := _status_word(layout, column)):
             yield unclear_column(column.reference, f"may block cars: it has {word!r}", "access")
 
@@ -167,7 +165,8 @@ def _has_expiries(layout: Layout, column: Column, now_ms: int) -> bool:
     if not may_expire(layout, column):
         return False
     if not column.name or name_of(column.name) is Name.EXIT_TIME:
-        return column.latest_ms > 0 or (column.has_dates and not layout.has_header)
+        has_header = any(it.name for it in layout.columns)
+        return column.latest_ms > 0 or (column.has_dates and not has_header)
     return column.latest_ms > now_ms + _DAY_MS
 
 

@@ -75,10 +75,10 @@ def test_three_mornings(tmp_path: Path) -> None:
             desk.fill(f".fields label:nth-child({place}) select", meaning)
         check(desk, "hotel-question")
         for answer in (
-            "Column “Arrival”: valid from",
             "Column “Departure”: valid until",
             "“Confirmed”: these cars may come in",
             "“Cancelled”: leave out",
+            "Column “Arrival”: valid from",
         ):
             desk.click(answer)
             desk.click("Preview")

@@ -183,6 +183,13 @@ def test_a_taught_allow_lifts_a_block_if_a_deny_is_taught_too(cell, columns, wor
     assert ("the file lifts the denial of A1 (line 2)" in plan.warnings) == lifts
 
 
+@pytest.mark.parametrize("details", [{"group": "guests", "reason": "unpaid bill"}, {"group": ""}])
+def test_a_chosen_column_of_blocks_leaves_the_blocks_of_others(details):
+    file = known("Plate,Group,On hold\nA1,guests,no", "blocked=On hold")
+    plan = ImportPlan(file, [entry_of("A1", Ticket(is_denied=True, **details))], NOW_MS)
+    assert [it.reason.code for it in plan.left_out] == ["stays_denied"]
+
+
 def test_taught_words_do_not_answer_for_the_title():
     with pytest.raises(UsageError, match="suggests denied"):
         known("Plate,Status\nA1,open", words=("open=allow", "shut=deny"), name="blacklist.csv")
