@@ -319,6 +319,16 @@ class LaterPeriod:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Booking:
+    """What a `list_add` with ``only_group`` has asked for. Its start names the booking."""
+
+    group: str
+    valid_from: datetime
+    until: datetime | None
+    is_complete: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ListedPlate:
     """An entry of the list of known plates: its present period, or else the next or the last."""
 
@@ -337,6 +347,7 @@ class ListedPlate:
     holder: str = ""
     later: tuple[LaterPeriod, ...] = ()
     parts: tuple[LaterPeriod, ...] | None = None
+    bookings: tuple[Booking, ...] | None = None
     ticket_ends: datetime | None = None
     state: str | None = None
     is_inside: bool | None = None
@@ -1278,10 +1289,12 @@ class Event:
     reason: str | None = None
     request: str | None = None
     more: Mapping[str, Any] = field(default_factory=dict)
-    """The fields that only this type of event has, such as ``stay_s``."""
+    """The fields that only this type of event has, such as ``matched``."""
     text: str | None = None
     """The plate as it was given, if that has letters which ``plate`` lacks; or the message of a
     warning. It is in ``more`` too."""
+    stay_s: int | None = None
+    """For ``exited``: how long the car has stayed, if that is known. It is in ``more`` too."""
 
 
 # --- from JSON -----------------------------------------------------------------------------------
@@ -1340,4 +1353,5 @@ def _answer_reader(kind: Any) -> _Reader:
     return lambda document: answer_of(kind, document)
 
 
-_OF_ALL_EVENTS: Final = frozenset({*_ENVELOPE, *(each.name for each in fields(Event))}) - {"text"}
+_ALSO_IN_MORE: Final = frozenset({"text", "stay_s"})
+_OF_ALL_EVENTS: Final = frozenset({*_ENVELOPE, *(it.name for it in fields(Event))}) - _ALSO_IN_MORE

@@ -6,7 +6,7 @@ key: the write takes effect once, however often and on whichever node it is retr
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Iterable, Sequence
+from collections.abc import Callable, Coroutine, Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
@@ -14,7 +14,18 @@ from math import ceil
 from pathlib import Path
 from time import monotonic
 from types import TracebackType
-from typing import Any, Concatenate, Final, ParamSpec, Protocol, TypeVar, cast, overload
+from typing import (
+    Any,
+    Concatenate,
+    Final,
+    Literal,
+    ParamSpec,
+    Protocol,
+    TypeAlias,
+    TypeVar,
+    cast,
+    overload,
+)
 
 from parkingd.client.answers import (
     Answer,
@@ -106,6 +117,10 @@ reboots within a minute."""
 
 ISOLATION_TIME: Final = timedelta(seconds=30)
 INVITATION_TIME: Final = timedelta(hours=1)
+
+Mode: TypeAlias = Literal["open", "closed", "auto"]
+EventTypes: TypeAlias = list[str] | tuple[str, ...]
+"""Not a `Sequence`, so that a type checker rejects a single string."""
 
 AnswerT = TypeVar("AnswerT", bound=Answer | Lot)
 P = ParamSpec("P")
@@ -410,7 +425,7 @@ class Requests:
     def set_mode(
         self,
         gate: int,
-        mode: str,
+        mode: Mode,
         *,
         until: datetime | timedelta | None = None,
         current: str | None = None,
@@ -429,7 +444,7 @@ class Requests:
     def set_timetable(
         self,
         gate: int,
-        mode: str,
+        mode: Literal["open", "closed"],
         *,
         days: str | None = None,
         hours: str | None = None,
@@ -536,18 +551,24 @@ class Requests:
         merge: bool = False,
         replace: bool = False,
         keep_rest: bool = False,
+        period: datetime | None = None,
+        only_group: str | None = None,
     ) -> Change:
         """Add a plate to the list, or replace its entry. The entry applies from ``valid_from`` to
         ``until``, on ``days`` such as ``"mon-fri"`` and at ``hours`` such as ``"08:00-18:00"`` in
         ``zone``, by default that of the lot. One car of a shared ``permit`` may be inside. A period
         that begins later leaves the present one in effect. With ``merge``, the entry keeps what the
         call does not mention, including a denial. ``replace`` and ``keep_rest`` are the flags of
-        ``list add``."""
+        ``list add``. ``period`` is the start of a period to edit.
+
+        With ``only_group``, the call adds a booking of that group, which gets only the time that no
+        block and no other group has. ``period`` is then the start of a booking to move."""
         access = "deny" if deny else None
         args = {"group": group, "until_ms": _bound_ms(until), "reason": reason or None}
         args |= {"valid_from_ms": _bound_ms(valid_from), "days": days, "hours": hours}
         args |= {"zone": zone, "permit": permit, "holder": holder, "merge": merge or None}
         args |= {"replace": replace or None, "keep_rest": keep_rest or None}
+        args |= {"period_ms": _bound_ms(period), "only_group": only_group}
         return self._ask(Change, "list_add", plate=plate, access=access, **args)
 
     @_request
@@ -571,9 +592,16 @@ class Requests:
         return self._once(Change, "list_move", old=old, new=new)
 
     @_request
-    def unlist_plate(self, plate: str) -> Change:
-        """Remove a plate from the list."""
-        return self._ask(Change, "list_remove", plate=plate)
+    def unlist_plate(
+        self, plate: str, *, period: datetime | None = None, only_group: str | None = None
+    ) -> Change:
+        """Remove a plate from the list, or only the period that starts at ``period``; any past time
+        means the present one. With ``only_group``, cancel only that group's booking with exactly
+        this start."""
+        args = {"plate": plate, "period_ms": _bound_ms(period)}
+        if period is not None and only_group is None:  # A retry could remove the next period.
+            return self._once(Change, "list_remove", **args)
+        return self._ask(Change, "list_remove", only_group=only_group, **args)
 
     @_request
     def unlist_expired(self, group: str | None = None, *, until: datetime | None = None) -> Change:
@@ -872,7 +900,7 @@ class CarPark(Requests):
     def log(
         self,
         *,
-        types: Sequence[str] = (),
+        types: EventTypes = (),
         plate: str | None = None,
         since: datetime | None = None,
         until: datetime | None = None,
@@ -885,7 +913,7 @@ class CarPark(Requests):
     def past(
         self,
         *,
-        types: Sequence[str] = (),
+        types: EventTypes = (),
         plate: str | None = None,
         gate: int | None = None,
         since: datetime | timedelta | None = None,
@@ -912,7 +940,7 @@ class CarPark(Requests):
         self,
         *,
         after: int | None = None,
-        types: Sequence[str] = (),
+        types: EventTypes = (),
         plate: str | None = None,
         reconnect: float = RECONNECT_S,
     ) -> Events:

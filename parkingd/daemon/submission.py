@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import replace
 
+from parkingd.carpark.operator.erasure import with_journal
 from parkingd.config import Config
 from parkingd.control.server import ControlServer
 from parkingd.core.plates.normalization import normalise_plate
@@ -94,7 +94,7 @@ class Submitter:
             self._notifications.prepare(command, lambda it: self._on_checked(handle, it, until_ms))
             return
         if type(command) is ForgetPlate:
-            self._count_then_forget(handle, command, until_ms)
+            self._read_then_forget(handle, command, until_ms)
             return
         try:
             if type(command) is ApplyDevices:
@@ -106,13 +106,13 @@ class Submitter:
             return
         self._submit(handle, command, until_ms, read_now(), arrived_ms)
 
-    def _count_then_forget(self, handle: int, command: ForgetPlate, until_ms: int) -> None:
-        """Count the plate's journal lines, and then submit the erasure. The count gets half of the
+    def _read_then_forget(self, handle: int, command: ForgetPlate, until_ms: int) -> None:
+        """Read the plate's journal lines, and then submit the erasure. The read gets half of the
         time, so that a slow disk does not prevent the erasure."""
-        self._past.count_lines(
+        self._past.lines_about(
             normalise_plate(command.plate) or "",
             (until_ms - read_now().mono_ms) / 2 / 1_000,
-            lambda lines: self._on_checked(handle, replace(command, lines=lines), until_ms),
+            lambda lines: self._on_checked(handle, with_journal(command, lines), until_ms),
         )
 
     def _on_checked(self, handle: int, result: Command | Failure, until_ms: int) -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
@@ -83,14 +83,16 @@ class PastReader:
 
         self._store.store.query_past(query, on_done)
 
-    def count_lines(self, plate: str, timeout_s: float, then: Callable[[int | None], None]) -> None:
-        """Count the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None
+    def lines_about(
+        self, plate: str, timeout_s: float, then: Callable[[Sequence[Occurrence] | None], None]
+    ) -> None:
+        """Read the lines about this plate, up to `LINES_MAX`. ``then`` is called once: with None
         if the disk fails or is too slow."""
 
         def finish(found: PastAnswer | StorageError | None) -> None:
             if not timer.cancelled():
                 timer.cancel()
-                then(len(found.lines) if isinstance(found, PastSlice) else None)
+                then(found.lines if isinstance(found, PastSlice) else None)
 
         def on_done(found: PastAnswer | StorageError) -> None:
             with contextlib.suppress(RuntimeError):  # The event loop has closed.

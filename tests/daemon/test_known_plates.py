@@ -32,3 +32,15 @@ def test_a_list_from_a_file_decides_at_every_gate(trio: tuple[Daemon, ...], tmp_
     joe.read("set", "spaces", 0, "--group", "season")
     joe.read("list", "remove", "KNOWNX")
     until(lambda: len(gary.read("list")["items"]) == 1_500, "gary has taken it off")
+
+
+@pytest.mark.slow
+def test_forget_names_the_other_plate_of_a_moved_entry(trio: tuple[Daemon, ...]) -> None:
+    gary = trio[0]
+    gary.read("list", "add", "FIRST1", "--reason", "flat 2")
+    gary.read("list", "move", "FIRST1", "SECOND2")
+    gary.read("list", "move", "SECOND2", "THIRD3")
+    until(lambda: "THIRD3" in gary.ctl("log", "--plate", "SECOND2").out, "the journal has it")
+    (remark,) = gary.read("forget", "SECOND2")["remarks"]
+    assert (remark["code"], remark["values"]) == ("moved_plates_kept", {"plates": "FIRST1, THIRD3"})
+    gary.read("forget", "THIRD3")

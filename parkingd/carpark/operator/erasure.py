@@ -8,11 +8,12 @@ that the command did not know writes the register for that key: see `core.state.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.access.audit_lines import record_action
-from parkingd.carpark.operator.list_warnings import other_entries
+from parkingd.carpark.operator.list_warnings import naming, other_entries
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.tickets import Ticket
@@ -39,8 +40,24 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import LINES_MAX, ForgetPlate
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.lines import MOVED_TO, Occurrence
 
 WARNING_AWAY: Final = Coded("members_away", "members_away")
+MOVED_KEPT: Final = Coded(
+    "its entry was moved from or to these plates, which keep its note until you forget them too: ",
+    "moved_plates_kept",
+)
+
+
+def with_journal(command: ForgetPlate, lines: Sequence[Occurrence] | None) -> ForgetPlate:
+    """The command with what these journal lines about its plate say, if they could be read."""
+    if lines is None:
+        return command
+    key = normalise_plate(command.plate) or ""
+    moves = [(it.plate, dict(it.detail).get(MOVED_TO)) for it in lines if it.type == "unlisted"]
+    plates = {str(plate) for move in moves if all(move) for plate in move}
+    moved = sorted(it for it in plates if not may_be_same_car(it, key))
+    return replace(command, lines=len(lines), moved=tuple(moved))
 
 
 def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
@@ -78,6 +95,8 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     what = f"{plate} is forgotten; found: {', '.join(found) or 'nothing'}"
     what += "; a hash of it is kept, so that late events are erased too"
     warnings = of_holders if found else [_nothing_found(plate, is_sure=command.lines is not None)]
+    if command.moved:
+        warnings.append(naming(MOVED_KEPT, ", ".join(command.moved)))
     if away := _unreachable(shared):
         what += f"; {', '.join(away)} will erase it after reconnecting"
         warnings.append(WARNING_AWAY)

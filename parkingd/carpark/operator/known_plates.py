@@ -6,12 +6,13 @@ from collections import Counter
 from collections.abc import Generator, Iterator
 from typing import Final
 
-from parkingd.carpark.operator.list_warnings import EXPIRED, naming
-from parkingd.carpark.operator.list_writes import LIST_FULL, PERIODS_FULL, ListWrite
+from parkingd.carpark.operator.booking_changes import book, cancel
+from parkingd.carpark.operator.list_warnings import ENTRY_EXPIRED, EXPIRED, naming, without_hours
+from parkingd.carpark.operator.list_writes import ListWrite, refusal
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.carpark.readings.imports import NOT_A_PLATE
+from parkingd.core.cars.bookings import bookings_in
 from parkingd.core.cars.plate_list import is_denied, is_over, terms_of, ticket_of
-from parkingd.core.cars.rights import has_hours_left
 from parkingd.core.cars.tickets import (
     KNOWN_FIELDS,
     Ticket,
@@ -54,14 +55,6 @@ from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 PAGE_ROWS: Final = 2_000
 """Rows per page. One page is built per turn of the event loop."""
 
-_REFUSALS: Final[dict[str | None, tuple[str, str]]] = {
-    LIST_FULL.code: (
-        ErrorCode.LIST_FULL,
-        "remove unused entries: `parkingd-ctl list remove PLATE`",
-    ),
-    PERIODS_FULL.code: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
-}
-_NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
 _ALL_BUT_END: Final = tuple(it for it in KNOWN_FIELDS if it != "until_ms")
 """The fields that a request keeps if it only moves the end of a ticket."""
 
@@ -84,6 +77,10 @@ class KnownPlates:
         now_ms = self._shared.event_time_ms(now)
         write = ListWrite(self._shared, now_ms)
         match command:
+            case ListPlate() if command.only_group:
+                return book(write, command, now_ms)
+            case UnlistPlate() if command.only_group:
+                return cancel(write, command)
             case ListPlate():
                 return self._put_one(write, command, now_ms)
             case ListPlates(rows=rows):
@@ -129,8 +126,7 @@ class KnownPlates:
             _, reason = write.failed[0]
             if code_of(reason) == NOT_A_PLATE.code:
                 return invalid_plate(row.plate)
-            code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
-            return Failure(code, reason, hint)
+            return refusal(reason)
         periods = effective(write.periods)
         new = periods[governing(periods, row.ticket.start or command.period_ms or now_ms)]
         warnings = [
@@ -184,12 +180,12 @@ class KnownPlates:
             if (old := starting_at(periods, command.period_ms, now_ms)) is None:
                 return _no_such_period(key)
             if len(periods) > 1:
-                write.remove_period(key, old)
+                write.remove_period(key, old, command.period_ms)
                 what = (
                     f"one period of {key} is removed; the plate is {write.in_words(write.periods)}"
                 )
                 return Change((), tuple(write.created), tuple(write.warnings()), what)
-        write.remove_plate(key)
+        write.remove_plate(key, command.period_ms)
         what = f"{key} is not on the list any more"
         return Change((), tuple(write.created), tuple(write.warnings()), what)
 
@@ -228,7 +224,7 @@ class KnownPlates:
     def page(self, entries: list[Listed], now_ms: int) -> PlateList:
         """These entries, each with the later periods of its plate."""
         plates = self._shared.replica.state.plate_list
-        terms, holders, later = [], [], []
+        terms, holders, later, bookings = [], [], [], []
         for index, entry in enumerate(entries):
             own = terms_of(entry)
             if own != NO_TERMS:
@@ -241,7 +237,12 @@ class KnownPlates:
                 tickets = map(ticket_of, later_entries)
                 rows = [it._replace(zone=zone_name(it.zone)).known_values for it in tickets]
                 later.append((index, *rows))
-        return PlateList(tuple(map(self._row, entries)), tuple(terms), tuple(holders), tuple(later))
+            if own.booking or later_entries:
+                periods = list(map(ticket_of, (entry, *later_entries)))
+                if found := [(*it, is_whole) for it, is_whole in bookings_in(periods, now_ms)]:
+                    bookings.append((index, *found))
+        columns = tuple(terms), tuple(holders), tuple(later), tuple(bookings)
+        return PlateList(tuple(map(self._row, entries)), *columns)
 
     def _row(self, entry: Listed) -> ListedRow:
         _, origin, time, plate, _, until, group, (reason, _) = entry
@@ -294,13 +295,10 @@ def _describe_period(period: Ticket) -> str:
 def _without_effect(period: Ticket, row: ListRow, now_ms: int) -> Iterator[str]:
     """A warning if the period that this row has written will never apply."""
     if min(period.end, row.ticket.end) <= now_ms:
-        yield Coded("the entry has already expired and has no effect", "entry_expired")
-    elif period.terms.is_weekly:
+        yield ENTRY_EXPIRED
+    else:
         given = period._replace(until_ms=min(period.end, row.ticket.end))
-        if not has_hours_left(given, max(now_ms, row.ticket.start)):
-            text = f"the period has no effect: it applies only {period.terms.schedule}"
-            advice = "give other days and hours, or clear them with --days '' --hours ''"
-            yield Coded(f"{text}; {advice}", "days_outside_period")
+        yield from without_hours(given, max(now_ms, row.ticket.start))
 
 
 def _lost_rest(

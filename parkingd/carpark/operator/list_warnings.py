@@ -1,4 +1,5 @@
-"""What a write to the list of known plates leaves in effect, perhaps against its author's wish.
+"""What a write to the list of known plates does or leaves in effect, perhaps against its author's
+wish.
 
 The node and the preview of an import share these warnings.
 """
@@ -9,8 +10,19 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import dropwhile, islice, pairwise
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.tickets import Ticket, effective, losses, with_renewals
+from parkingd.core.cars.rights import has_hours_left
+from parkingd.core.cars.tickets import (
+    NEVER_MS,
+    Ticket,
+    clipped,
+    effective,
+    have_equal_terms,
+    losses,
+    uncovered,
+    with_renewals,
+)
 from parkingd.core.events.terms import holder_key
+from parkingd.core.lot.groups import is_same_group
 from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.zones import local_text
 
@@ -22,7 +34,14 @@ EARLIER_KEPT: Final = Coded(
 LATER_KEPT: Final = Coded(
     "a later period allows the plate again (`list add --replace` would end it): ", "later_kept"
 )
-EXPIRED: Final = Coded("already expired, and without effect: ", "plates_expired")
+EXPIRED: Final = Coded("already expired: ", "plates_expired")
+ENTRY_EXPIRED: Final = Coded("the entry has already expired", "entry_expired")
+LIFTS_DENIAL: Final = Coded("the request lifts the denial of ", "denial_lifted")
+ALSO_REMOVED: Final = Coded("the request also removes these periods: ", "also_removed")
+GAP_LEFT: Final = Coded(
+    "no entry applies until the ticket resumes (`list add --keep-rest` would fill the gap): ",
+    "gap_left",
+)
 
 OTHER_ENTRIES_MAX: Final = 10
 """How many of a holder's other entries a warning names."""
@@ -55,6 +74,79 @@ def kept_periods(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[st
     if later := list(_kept_later(write, now_ms)):
         starts = ", ".join(local_text(zone, it.start) for it in later)
         yield LATER_KEPT, f"{write.key} ({starts})"
+
+
+def side_effects(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[str, str]]:
+    """The warning about the `unnamed_losses` of a write, in the form of `kept_periods`."""
+    if lost := unnamed_losses(write, now_ms):
+        yield ALSO_REMOVED, _with_dates(write.key, lost, now_ms, zone)
+
+
+def unnamed_losses(write: PlateWrite, now_ms: int) -> list[Ticket]:
+    """The future parts of a plate's periods that a write has removed, or given another access or
+    group, outside the periods that it names."""
+    after = clipped(write.after)
+    lost: list[Ticket] = []
+    for old in effective(write.before):
+        kept = [
+            it
+            for it in after
+            if it.is_denied == old.is_denied and is_same_group(it.group, old.group)
+        ]
+        lost += map(old.during, uncovered((max(old.start, now_ms), old.end), [*kept, *write.rows]))
+    return lost
+
+
+def lifts_denial(
+    before: Sequence[Ticket], after: Sequence[Ticket], elsewhere: Sequence[Ticket], now_ms: int
+) -> bool:
+    """Whether a write ends a block or changes its hours, or newly allows the plate during a block
+    of ``elsewhere``: the clipped periods of the other keys that may be the same car."""
+    old, new = clipped(before), clipped(after)
+    for block in (it for it in old if it.is_denied):
+        hours = ("", "", ""), (block.days, block.hours, block.zone)
+        kept = [it for it in new if it.is_denied and (it.days, it.hours, it.zone) in hours]
+        if uncovered((max(block.start, now_ms), block.end), kept):
+            return True
+    allowed = [it for it in old if not it.is_denied and not it.booked]
+    return any(
+        uncovered((max(block.start, it.start, now_ms), min(block.end, it.end)), allowed)
+        for block in elsewhere
+        for it in new
+        if block.is_denied and not it.is_denied and not it.booked
+    )
+
+
+def gaps(write: PlateWrite, now_ms: int, zone: str) -> Iterator[tuple[str, str]]:
+    """The warning that a removed period had interrupted a ticket, which does not get its time back.
+    It has the form of `kept_periods`. If that period had begun, only the ticket's rest is known."""
+    before, after = effective(write.before), clipped(write.after)
+    for index, (removed, rest) in enumerate(pairwise(before)):
+        resumes = have_equal_terms(before[index - 1], rest) if index else removed.start <= now_ms
+        if resumes and removed.end == rest.start and not rest.is_denied:
+            spans = uncovered((max(removed.start, now_ms), removed.end), after)
+            if spans:
+                yield GAP_LEFT, _with_dates(write.key, map(rest.during, spans), now_ms, zone)
+
+
+def _with_dates(key: str, periods: Iterable[Ticket], now_ms: int, zone: str) -> str:
+    """A plate with the groups and dates of these periods. It has no words, so that a translated
+    warning can show it."""
+
+    def text(period: Ticket) -> str:
+        start = local_text(zone, max(period.start, now_ms))
+        end = "..." if period.end == NEVER_MS else local_text(zone, period.end)
+        return f"{period.group} {start} - {end}".lstrip()
+
+    return f"{key} ({'; '.join(map(text, periods))})"
+
+
+def without_hours(period: Ticket, now_ms: int) -> Iterator[str]:
+    """A warning if the days and hours of this period do not occur before its end."""
+    if period.terms.is_weekly and not has_hours_left(period, now_ms):
+        text = f"the period has no effect: it applies only {period.terms.schedule}"
+        advice = "give other days and hours, or clear them with --days '' --hours ''"
+        yield Coded(f"{text}; {advice}", "days_outside_period")
 
 
 def other_entries(

@@ -7,37 +7,43 @@ skipped. So importing a file is idempotent, also if it has several periods of a 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property, partial
-from itertools import islice
+from itertools import chain, islice
 from typing import Final
 
 from parkingd.carpark.operator.list_warnings import (
+    LIFTS_DENIAL,
     PlateWrite,
     dates_in_words,
+    gaps,
     kept_periods,
+    lifts_denial,
     naming,
     new_dates,
     other_entries,
+    side_effects,
 )
 from parkingd.carpark.readings.imports import NOT_A_PLATE
-from parkingd.core.cars import tickets
-from parkingd.core.cars.plate_list import ticket_of
+from parkingd.core.cars import bookings, tickets
+from parkingd.core.cars.plate_list import is_booked, is_over, ticket_of
 from parkingd.core.cars.tickets import NEVER_MS, Losses, Ticket
 from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
     ACCESS_DENIED,
     ACCESS_NONE,
+    REASON_CANCELLED,
     REASON_MOVED,
     Listing,
 )
 from parkingd.core.events.records import PLATE, TIME, UNTIL, Listed, dot_of
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
-from parkingd.core.remarks import Coded
+from parkingd.core.remarks import Coded, code_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.list_arguments import ListRow
+from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import COVERS_MAX, LISTED_MAX, PERIODS_MAX
 
@@ -48,7 +54,6 @@ PERIODS_FULL: Final = Coded(
 
 LISTED_TWICE: Final = "the last row is used for plates that come twice with different facts: "
 STILL_ERASED: Final = "a `forget` that is dated in the future will erase these entries again: "
-LIFTS_DENIAL: Final = Coded("the request lifts the denial of ", "denial_lifted")
 GAVE_WAY: Final = Coded(
     "the list is full, so these expired entries were removed: ", "expired_removed"
 )
@@ -56,6 +61,22 @@ GAVE_WAY: Final = Coded(
 DETAILED_MAX: Final = 5
 """If more plates than this lose something, the warnings name only the lost fields, and not their
 values or dates."""
+
+
+_REFUSALS: Final[dict[str | None, tuple[str, str]]] = {
+    LIST_FULL.code: (
+        ErrorCode.LIST_FULL,
+        "remove unused entries: `parkingd-ctl list remove PLATE`",
+    ),
+    PERIODS_FULL.code: (ErrorCode.LIST_FULL, "enter it when an earlier period has ended"),
+}
+_NEVER_VALID: Final = (ErrorCode.USAGE, "give an earlier start or a later expiry")
+
+
+def refusal(reason: str) -> Failure:
+    """The response to a request whose only row has failed for this reason."""
+    code, hint = _REFUSALS.get(code_of(reason), _NEVER_VALID)
+    return Failure(code, reason, hint)
 
 
 class ListWrite:
@@ -139,8 +160,9 @@ class ListWrite:
             last = new
         if not lines:
             return
-        if refusal := self._make_room(len(self._plates.of(key)), len(after)):
-            self.failed += [(line, refusal) for line in lines + repeats]
+        after = [it for _, it in bookings.yielded(after)]
+        if reason := self._make_room(len(self._plates.of(key)), len(after)):
+            self.failed += [(line, reason) for line in lines + repeats]
             return
         self.periods = after
         has_changed = self._store(key, after)
@@ -152,53 +174,118 @@ class ListWrite:
         if period_ms is not None or not keeps_rest:
             rows = self._rows[key] if period_ms is None else []  # An edit adds no period.
             merges = any(it.keeps for it in rows)
-            self._warn_of_kept(PlateWrite(key, before, after, [it.ticket for it in rows], merges))
+            given = [it.ticket for it in rows]
+            self._warn(kept_periods, PlateWrite(key, before, after, given, merges))
         self._warn_of_losses(key, before, after, is_temporary=keeps_rest and period_ms is None)
         if has_changed:
             self._changed[key] = before, after
+            if key not in self._lost:  # Otherwise that warning names the plate.
+                given = [it.ticket for it in self._rows[key]]
+                self._warn(side_effects, PlateWrite(key, before, after, given, merges=False))
 
-    def remove_period(self, key: str, period: Ticket) -> None:
-        """Remove one of a plate's several periods."""
+    def rebook(self, key: str, request: bookings.Rebooking) -> list[Ticket]:
+        """Add, move or cancel a booking. Returns the parts of other periods that it left out.
+
+        Unlike `_store`, this writes no unchanged period again. Such a copy would undo a concurrent
+        change of that period, such as a block."""
+        now_ms = self._now_ms
+        known, present = self._plates.of(key), self._plates.periods(key, now_ms)
+        before = list(map(ticket_of, present))
+        expired = [
+            it
+            for it in known
+            if is_over(it, now_ms)
+            and not is_booked(it)
+            and bookings.is_foreign(ticket_of(it), request.group)
+        ]
+        past_ms = max((it[UNTIL] or 0 for it in expired), default=0)
+        after, left_out = bookings.rebooked(before, request, self._elsewhere(key), past_ms, now_ms)
+        kept = {
+            dot_of(it) for it in (*present, *expired) if it in expired or ticket_of(it) in after
+        }
+        covered = [it for it in known if dot_of(it) not in kept]
+        added = [it for it in after if it not in before]
+        named = [it for it in covered if request.names(ticket_of(it))]
+        if added and (reason := self._make_room(len(known), len(after))):
+            self.failed.append((1, reason))
+        elif added:
+            self._add(key, added, covered)
+            self._warn_of_erasure(key)
+        elif any(request.new is None or not is_over(it, now_ms) for it in named):
+            self._mint(Listing(key, ACCESS_NONE, reason=REASON_CANCELLED), covered)
+        self.periods = after
+        return left_out
+
+    def remove_period(self, key: str, period: Ticket, start_ms: int) -> None:
+        """Remove one of a plate's several periods, which the request has named by this start."""
         before = self._plates.tickets(key, self._now_ms)
         self.periods = after = [it for it in before if it != period]
         self._store(key, after)
-        self._warn_of_kept(PlateWrite(key, before, after, (), merges=False))
-        self._changed[key] = before, after
+        write = PlateWrite(key, before, after, (), merges=False)
+        self._warn(kept_periods, write)
+        self._warn(gaps, write)
+        self._warn_of_removal(write._replace(rows=_starting_at(before, start_ms)))
 
-    def remove_plate(self, key: str) -> None:
-        """Remove every entry that may be of this plate."""
+    def remove_plate(self, key: str, start_ms: int | None = None) -> None:
+        """Remove every entry that may be of this plate. The request names the period with this
+        start. Without a start it names the period of exactly this key, if there is only one."""
         entries = self._plates.entries_matching(key)
-        for entry in entries:
-            self._changed[entry[PLATE]] = self._plates.tickets(entry[PLATE], self._now_ms), ()
+        for each in dict.fromkeys(it[PLATE] for it in entries):
+            before = self._plates.tickets(each, self._now_ms)
+            named = (
+                tickets.effective(before) if start_ms is None else _starting_at(before, start_ms)
+            )
+            if each != key or len(named) > 1:
+                named = []
+            self._warn_of_removal(PlateWrite(each, before, (), named, merges=False))
         self._mint(Listing(key, ACCESS_NONE), entries)
 
     def move(self, old: str, new: str) -> None:
         """Give the periods of one key to another."""
         periods = self._plates.tickets(old, self._now_ms)
+        replaced = self._plates.tickets(new, self._now_ms)
         reason = REASON_MOVED if self._store(new, periods) else ""
         self._mint(Listing(old, ACCESS_NONE, reason=reason), self._plates.of(old))
-        self._warn_of_losses(new, [], periods)
+        self._warn_of_erasure(new)
+        if (lost := tickets.losses(replaced, periods, self._now_ms)).fields:
+            self._lost[new] = lost
         if tickets.losses(periods, [], self._now_ms).denial_ms:
             self._named[LIFTS_DENIAL][old] = None
 
-    def _warn_of_kept(self, write: PlateWrite) -> None:
-        """Note the periods that stay in effect, although the request does not mention them."""
-        zone = self._replica.state.metadata.time_zone
-        for start, named in kept_periods(write, self._now_ms, zone):
+    def _warn(
+        self, rule: Callable[[PlateWrite, int, str], Iterable[tuple[str, str]]], write: PlateWrite
+    ) -> None:
+        """Note the warnings that this rule of `list_warnings` gives."""
+        for start, named in rule(write, self._now_ms, self._replica.state.metadata.time_zone):
             self._named[start][named] = None
+
+    def _warn_of_removal(self, write: PlateWrite) -> None:
+        if lifts_denial(write.before, write.after, (), self._now_ms):
+            self._named[LIFTS_DENIAL][write.key] = None
+        self._warn(side_effects, write)
+        self._changed[write.key] = write.before, write.after
+
+    def _warn_of_erasure(self, key: str) -> None:
+        if self._replica.state.is_erasure_ahead(key):
+            self._named[STILL_ERASED][key] = None
+
+    def _elsewhere(self, key: str) -> list[Ticket]:
+        """The clipped periods of the other keys that may be the same car."""
+        keys = sorted({it[PLATE] for it in self._plates.entries_matching(key)} - {key})
+        periods = (tickets.clipped(self._plates.tickets(it, self._now_ms)) for it in keys)
+        return list(chain.from_iterable(periods))
 
     def _warn_of_losses(
         self, key: str, before: list[Ticket], after: list[Ticket], *, is_temporary: bool = False
     ) -> None:
         """A temporary period takes no field away, because the old values return after it."""
-        if self._replica.state.is_erasure_ahead(key):
-            self._named[STILL_ERASED][key] = None
+        self._warn_of_erasure(key)
+        if lifts_denial(before, after, self._elsewhere(key), self._now_ms):
+            self._named[LIFTS_DENIAL][key] = None
         if before and before != after:
             lost = tickets.losses(before, after, self._now_ms)
             if is_temporary:
                 lost.fields.clear()
-            if lost.denial_ms:
-                self._named[LIFTS_DENIAL][key] = None
             if lost.access_ms or lost.fields:
                 self._lost[key] = lost
 
@@ -242,18 +329,21 @@ class ListWrite:
         present = self._plates.periods(key, self._now_ms)
         if len(known) == len(present) and list(map(ticket_of, present)) == periods:
             return False
-        kept: list[Listed] = []
+        kept: list[Dot] = []
         for entry, period in zip(present, periods[:-1], strict=False):
             if ticket_of(entry) != period or physical_ms(entry[TIME]) > self._now_ms:
                 break
-            kept.append(entry)
-        covered = [it for it in known if it not in kept]
-        for new in periods[len(kept) :]:
+            kept.append(dot_of(entry))
+        self._add(key, periods[len(kept) :], [it for it in known if dot_of(it) not in kept])
+        return True
+
+    def _add(self, key: str, periods: Sequence[Ticket], covered: Sequence[Listed]) -> None:
+        """Create the events that add these periods in the place of these entries."""
+        for new in periods:
             access = ACCESS_DENIED if new.is_denied else ACCESS_ALLOWED
             body = Listing(key, access, (), new.until_ms, new.group, new.reason, new.terms)
             self._mint(body, covered)
             covered = []
-        return True
 
     def discard(self, key: str) -> None:
         """Take exactly this key off the list, without a warning."""
@@ -294,6 +384,11 @@ class ListWrite:
         """The holder's keys that the request has not changed, with their periods."""
         entries = self._plates.of_holder(holder, self._now_ms)
         return ((key, periods) for key, periods in entries if key not in self._changed)
+
+
+def _starting_at(periods: Sequence[Ticket], start_ms: int) -> list[Ticket]:
+    """The clipped period with exactly this stored start, if there is one."""
+    return [it for it in tickets.clipped(periods) if it.start == start_ms]
 
 
 def _in_words(lost: Losses, *, has_values: bool) -> str:

@@ -48,6 +48,8 @@ def run_list(session: Session) -> int:
             args: dict[str, Any] = {"plate": session.plate}
             if (start_ms := _flag_terms(session).from_ms) is not None:
                 args["period_ms"] = start_ms
+            if given.only_group is not None:
+                args["only_group"] = given.only_group
             return session.emit(session.call("list_remove", args))
         case "import":
             return _import(session)
@@ -95,7 +97,7 @@ def _entry_fields(session: Session) -> dict[str, Any]:
     given, terms = session.args, _flag_terms(session)
     entry: dict[str, Any] = {"plate": session.plate, "access": "deny" if given.deny else None}
     entry |= {"until_ms": _until_ms(session), "valid_from_ms": terms.from_ms}
-    for name in ("group", "reason", "days", "hours", "permit", "holder"):
+    for name in ("group", "reason", "days", "hours", "permit", "holder", "only_group"):
         entry[name] = getattr(given, name)
     needs_zone = bool(given.zone) if given.merge else terms.is_weekly
     if needs_zone:

@@ -190,6 +190,7 @@ _EVERYDAY: Final = {
             "list add ABC123 --from 2027-01-01 --days mon-fri --hours 7-19 --permit P17",
             "list add ABC123 --merge --holder 'Example Ltd'",
             "list add ABC123 --from 2027-06-05 --until 2027-06-05 --keep-rest",
+            "list add ABC123 --from 2027-06-05 --until 2027-06-07 --only-group hotel",
             "list --ending 30d",
             "list move ABC123 DEF456",
             "list remove ABC123",

@@ -62,15 +62,19 @@ _ENTRY_FLAGS: Final = frozenset({"--group", "--until", "--deny", "--reason", *_T
 _LIST_FLAGS: Final = {
     None: frozenset({"--group", "--ending", "--expired"}),
     "export": frozenset({"--group"}),
-    "add": _ENTRY_FLAGS | {"--region", "--merge", "--replace", "--keep-rest"},
+    "add": _ENTRY_FLAGS | {"--region", "--merge", "--replace", "--keep-rest", "--only-group"},
     "move": frozenset({"--region"}),
-    "remove": frozenset({"--region", "--from"}),
+    "remove": frozenset({"--region", "--from", "--only-group"}),
     "remove --expired": frozenset({"--expired", "--group", "--until"}),
     "import": _ENTRY_FLAGS
     | {"--replace", "--dry-run", "--dates", "--encoding", "--column", "--word"},
 }
 """The flags that each subcommand of `list` accepts."""
-_EXCLUSIVE_FLAGS: Final = (("--keep-rest", "--replace"), ("--expired", "--ending"))
+_EXCLUSIVE_FLAGS: Final = (
+    ("--keep-rest", "--replace"),
+    ("--expired", "--ending"),
+    *(("--only-group", it) for it in ("--deny", "--merge", "--replace")),
+)
 
 
 def add_list(parser: argparse.ArgumentParser) -> None:
@@ -98,6 +102,12 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         metavar="NAME",
         help="the plate's group, such as season or staff, which enter reports and which may have"
         " reserved spaces (see set spaces); when listing, show only this group; default: none",
+    )
+    parser.add_argument(
+        "--only-group",
+        metavar="NAME",
+        help="with add: book for this group, only where no block and no other group applies; with"
+        " remove: cancel only that booking; --from names the booking; default: change any entry",
     )
     parser.add_argument(
         "--until",
@@ -172,4 +182,6 @@ def _check_flags(action: str | None, given: argparse.Namespace) -> None:
             raise UsageError(f"{one} and {other} exclude each other")
     if given.keep_rest and not (given.until or getattr(given, "from")):
         raise UsageError("--keep-rest needs --from or --until", "give the dates of the new period")
+    if given.only_group is not None and not getattr(given, "from"):
+        raise UsageError("--only-group needs --from", "give the start of the booking")
     check_file_format(given, KNOWN_PLATES)

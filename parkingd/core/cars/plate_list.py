@@ -5,7 +5,7 @@ the entries to replace, as far as its origin had seen them. A removal does the s
 entry. So the list needs no tombstones, and its entries are a pure function of the applied events.
 If two nodes list one plate concurrently, both entries are kept, and the later entry hides the
 earlier one if a sequential write would have replaced that one
-(docs/internals/cars.md#known-plates).
+(docs/internals/cars.md#known-plates). The exception is a booking, which yields: see `bookings`.
 
 An entry is stored under the key of its plate. It applies to every key that may be the same car: the
 same text, unless the two keys name different regions. `rights` says what it means for a car.
@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from hashlib import blake2b
 from typing import Final
 
+from parkingd.core.cars.bookings import is_foreign, yielded
 from parkingd.core.cars.stay_table import UnsavedChanges
 from parkingd.core.cars.tickets import Ticket, outdated, replaces
 from parkingd.core.events.canonical import encode_list_entry
@@ -80,7 +81,15 @@ def ticket_of(entry: Listed) -> Ticket:
 
 def hides(later: Listed, earlier: Listed) -> bool:
     """Whether the entry that was written later takes the place of the other entry of its key."""
-    return replaces(ticket_of(later), ticket_of(earlier), physical_ms(later[TIME]))
+    new, old = ticket_of(later), ticket_of(earlier)
+    if new.booked and not old.booked and is_foreign(old, new.group):
+        return False
+    return replaces(new, old, physical_ms(later[TIME]))
+
+
+def is_booked(entry: Listed) -> bool:
+    """Whether this entry is a piece of a booking."""
+    return terms_of(entry).booking is not None and ticket_of(entry).booked is not None
 
 
 def is_denied(entry: Listed) -> bool:
@@ -100,8 +109,12 @@ def _recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
 
 def without_holder(entry: Listed) -> Listed:
     """The entry as version 0.3.0 has stored it."""
-    reason, terms = entry[DETAILS]
-    return (*entry[:DETAILS], (reason, terms._replace(holder="")))
+    return _with_terms(entry, terms_of(entry)._replace(holder=""))
+
+
+def _with_terms(entry: Listed, terms: Terms) -> Listed:
+    reason, _ = entry[DETAILS]
+    return (*entry[:DETAILS], (reason, terms))
 
 
 def _fingerprint(entry: Listed) -> int:
@@ -300,7 +313,7 @@ class PlateList:
 
     def periods(self, key: str, now_ms: int) -> Sequence[Listed]:
         """The present and future periods of exactly this key, in order. If all its periods have
-        ended, the result is the last one."""
+        ended, the result is the last one. A piece of a booking may begin later than stored."""
         latest_first = self.of(key)
         if len(latest_first) < 2:
             return latest_first
@@ -310,6 +323,9 @@ class PlateList:
             if not any(hides(later, entry) for later in latest_first[:index])
         ]
         visible.sort(key=lambda entry: terms_of(entry).from_ms or 0)
+        if any(map(is_booked, visible)):
+            periods = yielded(list(map(ticket_of, visible)))
+            visible = [_with_terms(visible[index], it.terms) for index, it in periods]
         past_count = outdated(list(map(ticket_of, visible)), now_ms)
         return visible[past_count:]
 

@@ -16,7 +16,14 @@ from collections.abc import Sequence
 from enum import StrEnum
 from typing import NamedTuple
 
-from parkingd.core.cars.plate_list import PlateList, is_denied, is_over, terms_of, ticket_of
+from parkingd.core.cars.plate_list import (
+    PlateList,
+    is_booked,
+    is_denied,
+    is_over,
+    terms_of,
+    ticket_of,
+)
 from parkingd.core.cars.tickets import NEVER_MS, Ticket, effective
 from parkingd.core.events.records import GROUP, UNTIL, Listed
 from parkingd.core.events.terms import Phase, Terms, weekly_phase
@@ -75,9 +82,13 @@ _UNLISTED = Rights(Standing.UNLISTED, None)
 
 
 def rights_of(plates: PlateList, key: str, now_ms: int) -> Rights:
-    """The rights of a car with this key. Its text may be listed with and without a region."""
+    """The rights of a car with this key. Its text may be listed with and without a region. A
+    booking then applies only if no other entry is in effect."""
     lapsed = []
-    for entry in plates.candidates(key, now_ms):
+    entries = plates.candidates(key, now_ms)
+    if len(entries) > 1:
+        entries.sort(key=is_booked)
+    for entry in entries:
         rights = Rights(_standing_of(entry, now_ms), entry)
         if rights.in_effect:
             return rights

@@ -13,14 +13,20 @@ either part without deleting the other, and `list remove --from` can take a rene
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from itertools import pairwise, takewhile
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.terms import Terms
+from parkingd.core.events.terms import Booking, Terms
+from parkingd.core.lot.groups import is_same_group
 from parkingd.core.remarks import Coded
 
 NEVER_MS: Final = 2**63
+
+Span: TypeAlias = tuple[int, int]
+"""A start and an end, in the form of `Ticket.start` and `Ticket.end`."""
+
+NEVER_VALID: Final = Coded("the entry would expire before it begins", "never_valid")
 
 _SPAN: Final = frozenset({"from_ms", "until_ms"})
 _LIMITS: Final = ("days", "hours", "permit")
@@ -39,6 +45,7 @@ class Ticket(NamedTuple):
     zone: str = ""
     permit: str = ""
     holder: str = ""
+    booking: Booking | None = None
     unknown: tuple[object, ...] = ()
 
     @property
@@ -61,8 +68,23 @@ class Ticket(NamedTuple):
         """The first wall millisecond after the period; `NEVER_MS` if it has no end."""
         return NEVER_MS if self.until_ms is None else self.until_ms
 
+    @property
+    def booked(self) -> Booking | None:
+        """The booking of which this period is a piece. Version 0.6.0 copies the field to other
+        periods of the plate, so it counts only if the period allows what the booking asked for."""
+        if self.booking is None or self.is_denied:
+            return None
+        group, from_ms, until_ms = self.booking
+        is_within = from_ms <= self.start and (until_ms is None or self.end <= until_ms)
+        return self.booking if is_within and is_same_group(group, self.group) else None
 
-KNOWN_FIELDS: Final = Ticket._fields[:-1]
+    def during(self, span: Span) -> Ticket:
+        """This period with other dates."""
+        start, end = span
+        return self._replace(from_ms=start or None, until_ms=None if end == NEVER_MS else end)
+
+
+KNOWN_FIELDS: Final = Ticket._fields[: Ticket._fields.index("booking")]
 """The fields that requests and responses have. Every write keeps the unknown ones."""
 
 
@@ -205,6 +227,22 @@ def clipped(periods: Sequence[Ticket]) -> list[Ticket]:
     return [*cut, *periods[-1:]]
 
 
+def uncovered(span: Span, periods: Iterable[Ticket]) -> list[Span]:
+    """The parts of this span that lie in none of these periods, in order."""
+    start, end = span
+    parts = []
+    for period in sorted(periods, key=lambda it: it.start):
+        parts.append((start, min(period.start, end)))
+        start = max(start, period.end)
+    return [(first, last) for first, last in (*parts, (start, end)) if first < last]
+
+
+def have_equal_terms(period: Ticket, other: Ticket) -> bool:
+    """Whether two periods differ only in their dates, as far as people can see."""
+    dates = other.start, other.end
+    return period.during(dates)._replace(booking=other.booking) == other.during(dates)
+
+
 def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
     """The first of these periods, and the renewals that extend it."""
     renewing = takewhile(lambda pair: _is_renewed(*pair), pairwise(periods))
@@ -223,8 +261,7 @@ def joined(periods: Sequence[Ticket]) -> list[Ticket]:
 
 
 def _is_renewed(period: Ticket, later: Ticket) -> bool:
-    is_equal = later == period._replace(from_ms=later.from_ms, until_ms=later.until_ms)
-    return is_equal and not period.is_denied and later.start <= period.end
+    return not period.is_denied and later.start <= period.end and have_equal_terms(period, later)
 
 
 def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list[Ticket]:
@@ -256,7 +293,10 @@ def _merge_bases(
 def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
     new = row._replace(**{name: getattr(old, name) for name in (*keeps, "unknown")})
     if new.from_ms and new.start >= new.end:
-        raise ValueError(Coded("the entry would expire before it begins", "never_valid"))
+        raise ValueError(NEVER_VALID)
+    if old.booked:  # A piece stays one, unless it gets more time, another group or a denial.
+        is_within = old.start <= new.start and new.end <= old.end
+        new = new._replace(booking=new._replace(booking=old.booked).booked if is_within else None)
     if new.days or new.hours:
         return new._replace(zone=new.zone or row.zone or old.zone)
     return new._replace(zone="")

@@ -49,7 +49,8 @@ def encode_list_entry(entry: Listed) -> bytes:
     are included, so that a node which has lost them is noticed."""
     _, _, time, plate, access, until, group, (reason, terms) = entry
     limits = terms.from_ms, terms.days, terms.hours, terms.zone, terms.permit
-    return _encode(time, plate, access, until, group, reason, *limits, terms.holder, *terms.unknown)
+    details = reason, *limits, terms.holder, *terms.appended
+    return _encode(time, plate, access, until, group, *details)
 
 
 def encode_stay_extra(extra: StayExtra | None) -> bytes:

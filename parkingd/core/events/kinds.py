@@ -34,6 +34,8 @@ FLAG_BLOCKED: Final = 64
 REASON_MOVED: Final = "moved"
 """The reason of a `Listing` that removes a plate whose entry the origin's previous event has given
 to another plate. It names no plate, so that either can be erased alone."""
+REASON_CANCELLED: Final = "booking cancelled"
+"""The reason of a `Listing` that removes only a booking. The plate may have other periods."""
 
 LaterFields: TypeAlias = tuple[object, ...]
 """The last fields of an entry: its author, its group, and any that a later version has appended.

@@ -43,6 +43,14 @@ _DASH: Final = re.compile("\\s*(?:[-\N{EN DASH}]|\\bto\\b)\\s*")
 _CLOCK: Final = re.compile(r"([0-9]{1,2})(?:[:.]([0-5][0-9]))?")
 
 
+class Booking(NamedTuple):
+    """The group and the wall milliseconds that a booking asked for: see `core.cars.bookings`."""
+
+    group: str
+    from_ms: int
+    until_ms: int | None
+
+
 class Terms(NamedTuple):
     """The conditions of an entry besides its expiry. An empty field restricts nothing."""
 
@@ -58,6 +66,8 @@ class Terms(NamedTuple):
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
     """Whose ticket it is. No rule depends on it, and version 0.3.0 drops it."""
+    booking: Booking | None = None
+    """The booking of which the entry is a piece. Read it through `Ticket.booked`."""
     unknown: tuple[object, ...] = ()
     """The fields that a later version has appended. They are stored, and have no effect."""
 
@@ -66,9 +76,16 @@ class Terms(NamedTuple):
         """The terms as they are encoded in events and records. An empty holder is omitted, which
         gives the format of version 0.3.0."""
         required = self.from_ms, self.days, self.hours, self.zone, self.permit
-        if self.holder or self.unknown:
-            return (*required, self.holder, *self.unknown)
+        if self.holder or self.appended:
+            return (*required, self.holder, *self.appended)
         return required
+
+    @property
+    def appended(self) -> tuple[object, ...]:
+        """The encoded fields after the holder, which version 0.6.0 keeps without reading them."""
+        if self.booking or self.unknown:
+            return (tuple(self.booking or ()), *self.unknown)
+        return ()
 
     @property
     def is_weekly(self) -> bool:

@@ -200,6 +200,18 @@ def period_item(period: Ticket) -> Document:
     }
 
 
+def _booking_item(
+    group: str, from_ms: int, until_ms: int | None, is_complete: bool, *_: object
+) -> Document:
+    end = None if until_ms is None else rfc3339(until_ms)
+    return {
+        "group": group,
+        "valid_from": rfc3339(from_ms),
+        "until": end,
+        "is_complete": is_complete,
+    }
+
+
 def periods_of(entry: Document) -> list[Ticket]:
     """The stored periods in an item of the answer to `list`."""
 
@@ -230,6 +242,7 @@ SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "terms": _term_fields,
     "holders": lambda holder: {"holder": holder},
     "periods": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
+    "booked": lambda *bookings: {"bookings": [_booking_item(*it) for it in bookings]},
 }
 """The columns that a page sends beside its rows, because only some rows have a value. Each is a
 list of ``[row index, *values]``. Its function converts the values to fields of that row's item."""

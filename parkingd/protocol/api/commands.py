@@ -42,6 +42,7 @@ from parkingd.protocol.api.list_arguments import (
     Condition,
     ImportRow,
     ListRow,
+    check_booking,
     entry_row,
 )
 from parkingd.protocol.values.frozen import frozen
@@ -481,6 +482,9 @@ class ListPlate(Attributed):
     """Whether the plate's other periods are dropped: see `tickets.written`."""
     keeps_rest: bool = False
     """Whether the other periods still apply before and after this one: see `tickets.inserted`."""
+    only_group: str = ""
+    """Add a booking of this group: see `core.cars.bookings`. ``period_ms`` then names a booking
+    that it replaces."""
 
 
 @frozen
@@ -505,6 +509,8 @@ class UnlistPlate(Attributed):
     plate: str
     period_ms: int | None = None
     """Remove only the period with this start; any past time means the present period."""
+    only_group: str = ""
+    """Cancel only this group's booking that asked for exactly that start."""
 
 
 @frozen
@@ -532,6 +538,8 @@ class ForgetPlate(Attributed):
     lines: int | None = None
     """How many lines of the journal have the plate, up to `LINES_MAX`. The daemon counts them,
     because the node reads no disk. None: the number is not known."""
+    moved: tuple[str, ...] = ()
+    """The plates from or to which these lines say that its entry was moved."""
 
 
 @frozen
@@ -921,6 +929,9 @@ def _prepare_remove(fields: Fields) -> Fields:
 
 
 def _prepare_list_add(fields: Fields) -> Fields:
+    if only_group := str(fields["only_group"]):
+        check_booking(fields)
+        fields = fields | {"group": only_group}
     row = entry_row(1, str(fields["plate"]), fields)
     period_ms = fields["period_ms"]
     replaces_all, keeps_rest = bool(fields["replace"]), bool(fields["keep_rest"])
@@ -933,7 +944,14 @@ def _prepare_list_add(fields: Fields) -> Fields:
         "period_ms": period_ms,
         "replaces_all": replaces_all,
         "keeps_rest": keeps_rest,
+        "only_group": only_group,
     }
+
+
+def _prepare_list_remove(fields: Fields) -> Fields:
+    if fields["only_group"] and fields["period_ms"] is None:
+        raise UsageError("list_remove: only_group needs the start of the booking")
+    return fields
 
 
 def _prepare_journal(fields: Fields) -> Fields:
@@ -1064,7 +1082,9 @@ VERBS: Final = {verb.name: verb for verb in (
          _STAFF,
          (_PLATE, *ENTRY_ARGUMENTS, _PERIOD,
           Argument("replace", types.FLAG, "Drop other periods, except before a kept start"),
-          Argument("keep_rest", types.FLAG, "Other periods still apply before and after this one")),
+          Argument("keep_rest", types.FLAG, "Other periods still apply before and after this one"),
+          Argument("only_group", types.NAMED_GROUP,
+                   "Book for this group, only where no block or other group applies", default="")),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
@@ -1073,7 +1093,11 @@ VERBS: Final = {verb.name: verb for verb in (
                   required("new", types.PLATE, "The plate that takes its place", "new_plate")),
          changes=True),
     Verb("list_remove", UnlistPlate, "Take a plate off the list of known plates", "Change",
-         _STAFF, (_PLATE, _PERIOD), changes=True),
+         _STAFF,
+         (_PLATE, _PERIOD,
+          Argument("only_group", types.NAMED_GROUP,
+                   "Cancel only this group's booking with exactly that start", default="")),
+         changes=True, prepare=_prepare_list_remove),
     Verb("list_remove_expired", UnlistExpired,
          "Remove a batch of expired known plates; repeat until `created` is empty", "Change",
          _STAFF, (_GROUP, Argument("until_ms", types.TIME, "Only those that had expired by then")),

@@ -82,6 +82,17 @@ class LaterPeriod:
 
 
 @frozen
+class Booking:
+    """What a `list_add` with ``only_group`` has asked for. Its start names the booking."""
+
+    group: str
+    valid_from: WallMs
+    until: WallMs | None
+    is_complete: bool
+    """Whether it has all of its remaining time."""
+
+
+@frozen
 class ListedPlate:
     """An entry of the list of known plates: its present period, or else the next or the last."""
 
@@ -106,6 +117,8 @@ class ListedPlate:
     later: tuple[LaterPeriod, ...] = ()
     parts: Omitted[tuple[LaterPeriod, ...]] = None
     """If a later period has extended or shortened another: all periods as they were given."""
+    bookings: Omitted[tuple[Booking, ...]] = None
+    """The bookings to which some of the periods belong."""
     ticket_ends: WallMs | None = None
     """When the last period that allows the plate ends; null if it has no end, or there is none."""
     state: Omitted[str] = None

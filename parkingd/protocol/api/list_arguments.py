@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
 from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.lot.groups import is_same_group
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
     ACCESS,
@@ -112,6 +113,19 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
         ticket.terms,
         tuple(keeps),
     )
+
+
+def check_booking(given: Mapping[str, object]) -> None:
+    """Check the arguments of a `list_add` with ``only_group``. Raises UsageError."""
+    if given["valid_from_ms"] is None:
+        raise UsageError("list_add: only_group needs the start of the booking")
+    if given["access"] == "deny":
+        raise UsageError("list_add: only_group cannot block a plate")
+    if given["group"] and not is_same_group(str(given["group"]), str(given["only_group"])):
+        raise UsageError("list_add: group and only_group differ")
+    for name in ("merge", "replace"):
+        if given[name]:
+            raise UsageError(f"list_add: only_group and {name} exclude each other")
 
 
 @frozen

@@ -280,6 +280,8 @@ class PlateList:
     holders: Annotated[tuple[tuple[int, str], ...], Form.ROWS, Key("", omit_empty=True)] = ()
     periods: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
     """The index of a row, and the fields of each `Ticket` that follows it."""
+    booked: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
+    """The index of a row, and the fields of each `document_shapes.Booking` of its plate."""
 
 
 @frozen

@@ -28,6 +28,7 @@ from parkingd.core.events.kinds import (
     FLAG_REDATED,
     FLAG_REREAD,
     MATCHED_NONE,
+    REASON_CANCELLED,
     Body,
     Claim,
     Correction,
@@ -294,6 +295,9 @@ def _body_of(state: LotState, event: Event) -> Body | None:
             return body
         case Claim(gate=gate) as body if state.metadata.claim_event(gate) == event:
             return body
+        case Listing() as body if body.access == ACCESS_NONE and body.reason == REASON_CANCELLED:
+            covers = tuple(it for it in body.covers if it in state.plate_list.entries)
+            return body._replace(covers=covers) if covers else None
         case Listing(plate=plate, access=access) as body if access == ACCESS_NONE:
             earlier = (it for it in state.plate_list.of(plate) if it[TIME] < event.time)
             covers = tuple(map(dot_of, earlier))

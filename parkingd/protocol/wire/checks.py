@@ -12,7 +12,8 @@ from sys import intern
 from types import NoneType
 from typing import Final, cast
 
-from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.events.terms import NO_TERMS, Booking, Terms
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import is_key
 from parkingd.core.time.causal import Span
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
@@ -186,8 +187,23 @@ def intervals(value: object, upto: int, count_max: int) -> tuple[Span, ...]:
 def terms(value: object) -> Terms:
     """The terms of a known plate. Their texts are only bounded: see `core.cars.rights`."""
     values = fields(value, Terms._fields.index("holder"), "terms")
-    known_count = Terms._fields.index("unknown")
-    from_ms, *texts = (*values, *NO_TERMS[len(values) :])[:known_count]
+    booking_index = Terms._fields.index("booking")
+    from_ms, *texts = (*values, *NO_TERMS[len(values) :])[:booking_index]
+    booking, *unknown = later_fields(values[booking_index:]) or [()]
     start = optional_integer(from_ms, 0, WALL_MS_MAX, "from")
     checked = [intern(text(each, "terms", ZONE_LENGTH_MAX)) for each in texts]
-    return Terms._make((start, *checked, later_fields(values[known_count:])))
+    return Terms._make((start, *checked, _booking(booking), tuple(unknown)))
+
+
+def _booking(value: object) -> Booking | None:
+    match value:
+        case ():
+            return None
+        case (group, from_ms, until_ms):
+            return Booking(
+                intern(text(group, "booking", GROUP_LENGTH_MAX)),
+                integer(from_ms, 0, WALL_MS_MAX, "booking"),
+                optional_integer(until_ms, 0, WALL_MS_MAX, "booking"),
+            )
+        case _:
+            raise malformed("booking")

@@ -44,6 +44,7 @@ COUNTERPARTS = {
     "list --deny": "list_add.access list_plate.deny",
     "list --expired": "list_remove_expired unlist_expired",
     "list --keep-rest": "list_add.keep_rest list_plate.keep_rest",
+    "list --only-group": "list_add.only_group list_plate.only_group",
     "list --from": "list_add.valid_from list_plate.valid_from",
     **{
         f"list --{it}": f"list_add.{it} list_plate.{it}"

@@ -65,7 +65,7 @@ def test_an_empty_cell_clears_and_the_loss_is_named_first() -> None:
 
 def test_an_entry_that_stays_expired_is_named() -> None:
     plan = planned("A1", A1=[Ticket(until_ms=NOW_MS)])
-    assert plan.warnings == ["already expired, and without effect: A1 (line 1)"]
+    assert plan.warnings == ["already expired: A1 (line 1)"]
 
 
 def test_a_denial_wins_over_another_row_of_the_plate() -> None:

@@ -66,6 +66,22 @@ export const REMARKS = {
     en: "A machine is unreachable. Set the count again when it is back.",
     de: "Ein Rechner ist nicht erreichbar. Setzen Sie den Zähler erneut, wenn er wieder läuft.",
   },
+  "remark.also_removed": {
+    en: "Also removed: {plates}.",
+    de: "Ebenfalls entfernt: {plates}.",
+  },
+  "remark.booking_left_out": {
+    en: "The booking of {plate} leaves out the time of another entry.",
+    de: "Die Buchung von {plate} lässt die Zeit eines anderen Eintrags aus.",
+  },
+  "remark.booking_not_found": {
+    en: "{plate} has no such booking of the group {group}.",
+    de: "{plate} hat keine solche Buchung der Gruppe {group}.",
+  },
+  "remark.gap_left": {
+    en: "The ticket now has a gap: {plates}.",
+    de: "Die Berechtigung hat jetzt eine Lücke: {plates}.",
+  },
   "remark.dates_changed": {
     en: "The dates of {plate} have changed.",
     de: "Die Gültigkeit von {plate} hat sich geändert.",
@@ -174,6 +190,10 @@ export const REMARKS = {
   "remark.rest_dropped": {
     en: "The earlier entry does not apply again after this period.",
     de: "Der frühere Eintrag gilt nach diesem Zeitraum nicht wieder.",
+  },
+  "remark.moved_plates_kept": {
+    en: "The entry was moved from or to other plates, which are not erased: {plates}.",
+    de: "Der Eintrag wurde von oder zu anderen Kennzeichen verschoben. Sie bleiben gespeichert: {plates}.",
   },
   "remark.later_kept": {
     en: "A later period allows the plate again: {plates}.",
