@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import Record, RequestEffect
-from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.events.terms import NO_TERMS, Booking, Terms
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
@@ -138,8 +138,9 @@ later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
 """Fields that a later version appends to an entry."""
 requests = st.none() | ids16
 
+bookings = every_field(Booking, st.text(max_size=40), below(WALL_MS_MAX), optional_walls)
 terms = st.just(NO_TERMS) | every_field(
-    Terms, optional_walls, *[st.text(max_size=40)] * 5, later_fields
+    Terms, optional_walls, *[st.text(max_size=40)] * 5, st.none() | bookings, later_fields
 )
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
     ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels, st.none() | replicas),
