@@ -17,8 +17,7 @@ from collections.abc import Collection, Iterable, Sequence
 from itertools import pairwise, takewhile
 from typing import Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.terms import Booking, Terms
-from parkingd.core.lot.groups import is_same_group
+from parkingd.core.events.terms import Booking, Terms, group_key
 from parkingd.core.remarks import Coded
 
 NEVER_MS: Final = 2**63
@@ -76,7 +75,7 @@ class Ticket(NamedTuple):
             return None
         group, from_ms, until_ms = self.booking
         is_within = from_ms <= self.start and (until_ms is None or self.end <= until_ms)
-        return self.booking if is_within and is_same_group(group, self.group) else None
+        return self.booking if is_within and group_key(group) == group_key(self.group) else None
 
     def during(self, span: Span) -> Ticket:
         """This period with other dates."""

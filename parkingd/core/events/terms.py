@@ -101,6 +101,11 @@ class Terms(NamedTuple):
 NO_TERMS: Final = Terms()
 
 
+def group_key(name: str) -> str:
+    """The case-insensitive key that identifies a group."""
+    return name.casefold()
+
+
 def holder_key(holder: str) -> str:
     """The text by which holders are compared: case and spacing do not matter."""
     return " ".join(holder.upper().split())

@@ -20,6 +20,7 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
+from parkingd.core.events.terms import group_key
 from parkingd.core.lot.device_tables import shown_table
 from parkingd.core.lot.modes import shown_mode
 from parkingd.core.lot.registers import NO_LIMIT, RULES, SPACES_MAX, TIME_ZONE
@@ -33,11 +34,6 @@ _LIMIT_REGISTER: Final = "limit"
 _REGISTER: Final = "k"
 """The prefix of a group's register key. The hash of the name follows in upper case, so it cannot
 collide with a named register, which is in lower case."""
-
-
-def group_key(name: str) -> str:
-    """The case-insensitive key that identifies a group."""
-    return name.casefold()
 
 
 def is_same_group(name: str, other: str) -> bool:

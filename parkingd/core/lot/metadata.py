@@ -24,13 +24,14 @@ from parkingd.core.events.kinds import (
     Setting,
     Transfer,
 )
+from parkingd.core.events.terms import group_key
 from parkingd.core.lot.access import is_access_key
 from parkingd.core.lot.agreed_log import AGREED, AGREED_NAME
 from parkingd.core.lot.chunked_registers import ChunkedRegisters, head_key, is_text_key
 from parkingd.core.lot.device_tables import devices_in, shown_table
 from parkingd.core.lot.devices import NO_DEVICES, Devices
 from parkingd.core.lot.gates import fence_of
-from parkingd.core.lot.groups import group_key, group_of, limit_in
+from parkingd.core.lot.groups import group_of, limit_in
 from parkingd.core.lot.guarded_levels import (
     LEVEL_OF_TIMETABLES,
     UNGUARDED,

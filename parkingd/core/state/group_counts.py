@@ -26,7 +26,8 @@ from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
 from parkingd.core.events.records import GROUP, PLATE, TIME
-from parkingd.core.lot.groups import GroupSpaces, LimitRow, group_key
+from parkingd.core.events.terms import group_key
+from parkingd.core.lot.groups import GroupSpaces, LimitRow
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.plates.normalization import without_region
 from parkingd.core.state.quotas import CarQueue, QueuedCar, QuotaKey, QuotaKind, quotas_of

@@ -18,7 +18,7 @@ from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.rights import Rights
 from parkingd.core.count import sorted_lists
 from parkingd.core.events.records import GROUP
-from parkingd.core.lot.groups import group_key
+from parkingd.core.events.terms import group_key
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.core.time.ids import HybridTime

@@ -21,8 +21,8 @@ from parkingd.core.events.kinds import (
     Setting,
 )
 from parkingd.core.events.records import DETAILS, GROUP, PLATE, TERMS, TIME, dot_of
-from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.lot.groups import group_key, group_register, group_value, limit_register
+from parkingd.core.events.terms import NO_TERMS, Terms, group_key
+from parkingd.core.lot.groups import group_register, group_value, limit_register
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState, stay_of
 

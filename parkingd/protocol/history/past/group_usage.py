@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import Final
 
-from parkingd.core.lot.groups import group_key
+from parkingd.core.events.terms import group_key
 from parkingd.protocol.history.past.verdicts import Line, replay_ms, stored_verdict
 from parkingd.protocol.values.lines import GROUP, WAS
 from parkingd.protocol.values.past import CarInside, GroupUsage
