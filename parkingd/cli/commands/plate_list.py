@@ -20,14 +20,17 @@ from parkingd.client.control.client import Trouble
 from parkingd.client.operations.expired_plates import remove_expired
 from parkingd.client.operations.export import export_list
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
+from parkingd.core.remarks import Coded, code_of
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.lists.choices import JOINED, KNOWN_PLATES, column_flag
 from parkingd.formats.lists.import_rows import ROW_BYTES, SentRow, in_batches, listed_row, texts_of
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
+from parkingd.protocol.api.json_forms import remarks_of
 from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.time_zones import stored_zone, use_zone
 
@@ -189,6 +192,8 @@ def _import(session: Session) -> int:
     if session.wants_json:
         body |= summary
         body["warnings"] = [*warnings, *body["warnings"]]
+        if remarks := remarks_of(body["warnings"]):
+            body["remarks"] = list(map(to_fields, remarks))
         body["understood"] = {
             "form": known.form,
             "columns": known.columns,
@@ -286,13 +291,15 @@ def _beyond_plan(answer: Document) -> list[str]:
     codes = (
         "denial_lifted",
         "access_shortened",
+        "also_removed",
         "details_replaced",
         "plates_expired",
         "dates_changed",
         "holder_has_others",
     )
-    losses = {it["text"] for it in answer["remarks"] if it["code"] in codes}
-    return [it for it in warnings if it not in losses]
+    coded = {it["text"]: Coded(it["text"], it["code"], **it["values"]) for it in answer["remarks"]}
+    found = (coded.get(it, it) for it in warnings)
+    return [it for it in found if code_of(it) not in codes]
 
 
 def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:

@@ -19,9 +19,11 @@ from parkingd.carpark.operator.list_warnings import (
     EXPIRED,
     PlateWrite,
     kept_periods,
+    lifts_denial,
     naming,
     new_dates,
     other_entries,
+    side_effects,
 )
 from parkingd.carpark.operator.list_writes import DETAILED_MAX, LIST_FULL
 from parkingd.core.cars.tickets import Ticket, clipped, effective, losses, written
@@ -100,10 +102,11 @@ class ImportPlan:
         self._write_all()
         self._make_room()
         self.left_out.sort()
+        lost_access = self._lost_access()
         self.warnings += [
             naming(start, shortened(keys)) for start, keys in self._warned_plates.items()
         ]
-        self._warn_of_lost_access()
+        self.warnings += lost_access
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """The fields ``changes`` and ``unchanged`` of a preview. The changes that take access away
@@ -122,9 +125,10 @@ class ImportPlan:
         unchanged = sum(1 for it in self.writes if it.before == it.after)
         return {"changes": collect(changes), "unchanged": unchanged}
 
-    def _warn_of_lost_access(self) -> None:
+    def _lost_access(self) -> list[str]:
         """Give the new dates of the first shortened tickets, and name the entries outside the file
-        that still admit the holder of a blocked, shortened or removed plate."""
+        that still admit the holder of a blocked, shortened or removed plate. Any other plate that
+        loses time outside the periods of its rows joins the warned plates."""
         now_ms = self._now_ms
         outside: defaultdict[str, list[tuple[str, list[Ticket]]]] = defaultdict(list)
         for key, periods in self._listed.items():
@@ -138,9 +142,14 @@ class ImportPlan:
                 continue
             if after and len(dates) < DETAILED_MAX and losses(before, after, now_ms).access_ms:
                 dates.append(new_dates(plate, before, after, now_ms, used_zone()))
+            else:
+                named = [it.ticket for it in self._rows.get(normalise_plate(plate) or plate, ())]
+                write = PlateWrite(plate, before, after, named, merges=True)
+                for start, text in side_effects(write, now_ms, used_zone()):
+                    self._warned_plates[start].append(text)
             found = other_entries(before, after, lambda it: outside[holder_key(it)], now_ms)
             others |= dict.fromkeys(found)
-        self.warnings += [*dates, *others]
+        return [*dates, *others]
 
     def _same_car(self, key: str) -> list[str]:
         return [it for it in self._keys_by_text[without_region(key)] if may_be_same_car(it, key)]
@@ -220,7 +229,8 @@ class ImportPlan:
             return
         named = f"{key} (line {rows[0].line})"
         is_other_key_denied = denial not in (None, key)
-        if lifts or (is_other_key_denied and not after[0].is_denied and before != after):
+        admits_other_key = is_other_key_denied and not after[0].is_denied and before != after
+        if admits_other_key or lifts_denial(before, after, (), now_ms):
             warning = Coded("the file lifts the denial of ", "denial_lifted_by_file")
             self._warned_plates[warning].append(named)
         if after[-1].end <= now_ms:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.time.zones import local_text
+from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.commands import MoveTicket
 from parkingd.protocol.api.outcomes import Change
+from tests.sim.models.entrances import Entrances
 from tests.support.ruled_lots import lot_with
 from tests.support.tickets import PLATE, Diary, codes
 
@@ -93,3 +95,13 @@ def test_a_move_names_the_details_of_the_expired_entry_that_it_replaces(a):
     a.add(None, 300)
     a.add(None, -1, plate="M77", holder="Example Ltd")
     assert codes(a.box.ask(MoveTicket(PLATE, "M77"), Change)) == ["details_replaced"]
+
+
+def test_an_import_names_every_plate_that_it_shortens_or_removes(a, tmp_path):
+    plates, desk, file = [f"AB{n}" for n in range(8)], Entrances(a.box), tmp_path / "list.csv"
+    for plate in plates:
+        a.add(None, 300, plate=plate, group="season")
+    file.write_text("plate,until\n" + "".join(f"{it},{rfc3339(a.ms(9))}\n" for it in plates[1:]))
+    remarks = desk.ctl("list", "import", file, "--group", "season", "--replace")["remarks"]
+    assert {it["code"] for it in remarks} == {"dates_changed", "also_removed"}
+    assert [it for it in plates if not any(it in remark["text"] for remark in remarks)] == []

@@ -102,7 +102,7 @@ def test_replacing_removes_only_the_tickets_of_the_group() -> None:
     assert plan.removals == [("A2", None), ("A4", END_MS), ("A1", END_MS)]
     kept, *others = plan.warnings
     assert kept == "kept, because listed with and without a region: A5"
-    assert [it.code for it in others] == ["dates_changed", "holder_has_others"]
+    assert [it.code for it in others] == ["also_removed", "dates_changed", "holder_has_others"]
 
 
 def test_an_unreadable_row_prevents_every_removal() -> None:

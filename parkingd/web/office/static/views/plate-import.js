@@ -37,6 +37,7 @@ const SHOWN = [
   "schedule_zone",
   "denial_lifted",
   "access_shortened",
+  "also_removed",
   "details_replaced",
   "dates_changed",
 ];
