@@ -146,7 +146,8 @@ def _about_unread(layout: Layout, column: Column, unknown: Sequence[str]) -> Ite
     elif unknown and column.has_yes_or_no:
         yield _showing(about_yes_or_no(column, f"{why}; it says yes or no"), unknown)
     elif unknown and (is_partly_read or not (is_text or has_ids)):
-        fields = ["access"] * (not is_text) + ["reason"] * (is_text or not layout.having("reason"))
+        text = "holder" if likely_holder([column.name]) else "reason"
+        fields = ["access"] * (not is_text) + [text] * (is_text or not layout.having(text))
         yield _showing(unclear_column(name, why, *fields), unknown)
 
 

@@ -170,6 +170,8 @@ class KnownList:
         self.warnings: list[str] = []
         self._matched: set[str] = set()
         """The cells to which ``--word`` can apply."""
+        self._labels: dict[str, dict[str, None]] = {}
+        """The columns of each field in all tables, as an ordered set."""
         self._zero_dates: dict[str, None] = {}
         self._guesses: dict[str, None] = {}
         self._split_cells: list[str] = []
@@ -263,7 +265,9 @@ class KnownList:
             if field == "access":
                 columns = [it for it in layout.access if layout.fields.get(it) != "blocked"]
             if columns:
-                self.columns[field] = ", ".join(it.label for it in columns)
+                labels = self._labels.setdefault(field, {})
+                labels |= dict.fromkeys(it.label for it in columns)
+                self.columns[field] = ", ".join(labels)
         for it in layout.columns:
             example = "".join(it.words[:1])[:_EXAMPLE_LENGTH_MAX]
             has_statuses = it in layout.detected and layout.detected[it].is_decisive

@@ -96,7 +96,9 @@ def test_a_second_header_has_its_own_columns(is_sheet, count, heading):
 
 
 def test_a_shorter_second_header_loses_no_block():
-    assert denials("Plate,Blocked\nABC101,no\nKennzeichen\nABC102,yes") == [False, True]
+    text = "Plate,Blocked\nABC101,no\nKennzeichen\nABC102,yes"
+    assert denials(text) == [False, True]
+    assert known(text).columns == {"plate": "Plate, Kennzeichen", "access": "Blocked"}
 
 
 def test_a_first_table_without_a_known_name_is_reported_or_chosen():
