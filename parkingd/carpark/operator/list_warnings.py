@@ -102,6 +102,8 @@ def lifts_denial(
 ) -> bool:
     """Whether a write ends a block or changes its hours, or newly allows the plate during a block
     of ``elsewhere``: the clipped periods of the other keys that may be the same car."""
+    if not any(it.is_denied for it in (*before, *elsewhere)):
+        return False
     old, new = clipped(before), clipped(after)
     for block in (it for it in old if it.is_denied):
         hours = ("", "", ""), (block.days, block.hours, block.zone)
