@@ -17,10 +17,9 @@ import csv
 import sys
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import parkingd
-from parkingd.client.answers import Booking, Change
 
 Name: TypeAlias = tuple[str, datetime]
 """The plate and the start, which name a booking within its group."""
@@ -40,17 +39,18 @@ def wanted_bookings(file: Path) -> dict[Name, datetime]:
     return wanted
 
 
-def listed_bookings(park: parkingd.CarPark, group: str) -> dict[Name, Booking]:
-    """The group's bookings in the list. A plate may also have those of other groups."""
+def listed_bookings(park: parkingd.CarPark, group: str) -> dict[Name, datetime | None]:
+    """The end of each of the group's bookings in the list; None if it lacks some of its time. A
+    plate may also have bookings of other groups."""
     return {
-        (entry.plate, booking.valid_from): booking
+        (entry.plate, booking.valid_from): booking.until if booking.is_complete else None
         for entry in park.known_plates(group)
         for booking in entry.bookings or ()
         if booking.group.casefold() == group.casefold()
     }
 
 
-def report(change: Change) -> None:
+def report(change: Any) -> None:
     """Print what a request has changed, and its warnings."""
     if change.created:
         print(change.what)
@@ -65,8 +65,7 @@ def sync(park: parkingd.CarPark, group: str, wanted: dict[Name, datetime]) -> bo
         report(park.unlist_plate(plate, period=start, only_group=group))
     is_done = True
     for (plate, start), end in wanted.items():
-        booking = listed.get((plate, start))
-        if booking and booking.until == end and booking.is_complete:
+        if listed.get((plate, start)) == end:
             continue
         try:
             report(park.list_plate(plate, valid_from=start, until=end, only_group=group))
