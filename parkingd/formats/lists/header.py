@@ -11,7 +11,7 @@ other columns would be lost, and with them the blocks and the exits.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from enum import Enum, auto
 from functools import lru_cache
 from itertools import zip_longest
@@ -74,11 +74,11 @@ def find_header(
     with a known name, one of the `folded` ``chosen_names`` identifies it."""
     filled = [(line, cells) for line, cells in rows if any(map(plain, cells))]
     table = [_Row(line, cells, filled[at + 1 :]) for at, (line, cells) in enumerate(filled)]
-    candidates = list(_candidates(table))
+    candidates, end = _candidates(table)
     naming_plates = [it for it in candidates if it.names_plates and it.width > 1]
     best = max(naming_plates or candidates, key=_Row.score, default=None)
     if best is None or not (best.known_count or best.has_any(chosen_names)):
-        best = next((it for it in table if it.has_any(chosen_names)), best)
+        best = next((it for it in table[:end] if it.has_any(chosen_names)), best)
     return None if best is None else Header(best.line, tuple(best.names))
 
 
@@ -96,7 +96,9 @@ def later_header(
     row = _Row(0, cells, list(enumerate(below, 1)))
     for cell in row.above_cars:
         is_name = is_repeated[cell.place] or (found and found.plate == cell.place)
-        if is_name and not cell.recurs and (cell.kind is _Kind.TEXT or row.known_count > 1):
+        # A name in capitals may be a vanity plate.
+        is_clear = is_repeated[cell.place] or sum(map(is_known_name, cells)) > 1
+        if is_name and (cell.kind is _Kind.TEXT or is_clear):
             keeps = header if earlier and earlier.plate == cell.place else ()
             return tuple(new or old for new, old in zip_longest(cells, keeps, fillvalue=""))
     return None
@@ -112,20 +114,21 @@ def is_title(cells: Sequence[str]) -> bool:
     return [_kind(it) for it in set(cells) if it] == [_Kind.TEXT]
 
 
-def _candidates(table: Sequence[_Row]) -> Iterator[_Row]:
+def _candidates(table: Sequence[_Row]) -> tuple[list[_Row], int]:
+    """The rows that may be the header, and the index of the first car below them."""
     data_width = 0
-    last: _Row | None = None
+    found: list[_Row] = []
     for at, row in enumerate(table):
-        if last and last.has_cars_in(table[at : at + 2]):
-            return
+        if found and found[-1].has_cars_in(table[at : at + 2]):
+            return found, at
         # Above known names, a narrower row is a title even if it has a code.
         is_above_data = not data_width or (row.known_count > 0 and row.width > data_width)
         if not row.has_data():
             if row.names_plates or (is_above_data and row.has_names()):
-                last = row
-                yield row
+                found.append(row)
         elif not row.may_be_title():
             data_width = max(data_width, len(row.names))
+    return found, len(table)
 
 
 class _Cell:

@@ -87,10 +87,10 @@ class Sheet(NamedTuple):
 def sheets(draw):
     lines = draw(st.lists(st.tuples(WORDS, WORDS).map(" ".join), max_size=3))
     other_lines, plates, unknown = [n + 1 for n in range(len(lines))], set(), []
-    for table in range(draw(st.integers(1, 2))):
+    for table in range(draw(st.integers(1, 3))):
         count = draw(st.sampled_from((1, 2, 5, 20, 35)))
         cars = [f"KLM{table + 1}{n:02}" for n in range(count)]
-        names = [f"{draw(WORDS)}{'xy'[table]}{it}" for it in "abcd"[: draw(st.integers(1, 4))]]
+        names = [f"{draw(WORDS)}{'xyz'[table]}{it}" for it in "abcd"[: draw(st.integers(1, 4))]]
         own = [draw(columns(name, count)) for name in names]
         cells = draw(st.permutations([["Plate", *cars], *([it.name, *it.cells] for it in own)]))
         if table:

@@ -95,6 +95,13 @@ def test_a_second_header_has_its_own_columns(is_sheet, count, heading):
     assert warning(file, "lines_without_plate").values["count"] == 1 + len(heading)
 
 
+@pytest.mark.parametrize("name", ["Plate", "PLATE"])
+@pytest.mark.parametrize("columns", [(), ("ignore=Rst",)])
+def test_every_table_is_read_whichever_has_a_chosen_name(name, columns):
+    text = f"{name},Xyz\nABC101,\n{name},Rst,Name\nABC102,\n{name},Uvw,Name\nABC103,"
+    assert [it.plate for it in plates(text, *columns)] == ["ABC101", "ABC102", "ABC103"]
+
+
 def test_a_shorter_second_header_loses_no_block():
     text = "Plate,Blocked\nABC101,no\nKennzeichen\nABC102,yes"
     assert denials(text) == [False, True]
