@@ -282,8 +282,18 @@ def _without_cut_renewals(before: Sequence[Ticket], after: list[Ticket]) -> list
 def _merge_bases(
     periods: Sequence[Ticket], row: Ticket, keeps: Collection[str], now_ms: int
 ) -> tuple[list[Ticket], Collection[str]]:
-    """The periods from which a new row can take the fields that it lacks, and those fields."""
-    bases = [it for it in periods if not it.is_denied or it.end > now_ms] or [row]
+    """The periods from which a new row can take the fields that it lacks, and those fields.
+
+    A row that gives dates or another group prefers the plate's tickets to its bookings, and a row
+    that gives both takes nothing from a booking. Otherwise a renewal would begin only with it."""
+    bases = [it for it in periods if not it.is_denied or it.end > now_ms]
+    has_dates, has_group = not _SPAN.issubset(keeps), "group" not in keeps
+    if has_dates or has_group:
+        group = group_key(row.group) if has_group else None
+        preferred = [it for it in bases if not it.booked or group_key(it.group) == group]
+        if preferred or (has_dates and has_group):
+            bases = preferred
+    bases = bases or [row]
     if row.is_denied and "is_denied" not in keeps and not all(it.is_denied for it in bases):
         keeps = set(keeps) - _SPAN - {"days", "hours"}  # A ticket's times do not limit a block.
     return bases, keeps

@@ -17,6 +17,7 @@ from functools import lru_cache
 from typing import Any, Final, TypeAlias
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, effective
+from parkingd.core.events.terms import Booking
 from parkingd.core.time.ids import replica_hex
 
 API: Final = "parkingd/v1"
@@ -221,8 +222,14 @@ def periods_of(entry: Document) -> list[Ticket]:
     def period(it: Document) -> Ticket:
         start, end = limit_ms(it["valid_from"]), limit_ms(it["until"])
         texts = {name: it[name] for name in KNOWN_FIELDS if name in it}
-        return Ticket(it["access"] == "deny", end, from_ms=start, **texts)
+        bare = Ticket(it["access"] == "deny", end, from_ms=start, **texts)
+        pieces = (bare._replace(booking=booking) for booking in bookings)
+        return next((piece for piece in pieces if piece.booked), bare)
 
+    bookings = [
+        Booking(it["group"], limit_ms(it["valid_from"]) or 0, limit_ms(it["until"]))
+        for it in entry.get("bookings", ())
+    ]
     return [period(it) for it in entry.get("parts") or (entry, *entry["later"])]
 
 

@@ -288,3 +288,40 @@ def test_the_mark_is_an_appended_term():
     assert checks.terms(terms.packed) == terms
     with pytest.raises(WireError):
         checks.terms((*terms.packed[:-1], ("hotel", "soon", None)))
+
+
+@pytest.mark.parametrize("has_ticket", [False, True])
+@pytest.mark.parametrize(("end", "expected"), [(9, "ssssssss."), (4, "sss.hh...")])
+@pytest.mark.parametrize("is_file", [False, True])
+def test_a_ticket_takes_no_start_from_a_booking(has_ticket, end, expected, is_file, tmp_path):
+    a, file = Diary(*lot_with("a")), tmp_path / "list.csv"
+    if has_ticket:
+        a.add(None, 3, group="season")
+    a.book(5, 7)
+    if is_file:
+        file.write_text(f"plate,until\n{PLATE},{rfc3339(a.ms(end))}")
+        Entrances(a.box).ctl("list", "import", file, "--group", "season", "--replace")
+    else:
+        a.add(None, end, group="season", merge=True)
+    assert a.days() == expected
+    a.cancel(5)
+    assert a.days() == expected.replace("h", ".")
+
+
+def test_a_new_end_without_a_group_renews_the_ticket_and_not_the_booking():
+    a = Diary(*lot_with("a"))
+    a.add(None, 3, group="season")
+    a.book(5, 7)
+    a.add(None, 9, merge=True)
+    a.cancel(5)
+    assert a.days() == "ssssssss."
+
+
+@pytest.mark.parametrize(("has_ticket", "expected"), [(False, "....vv..."), (True, "vv..hh...")])
+def test_a_new_group_alone_gives_no_more_time(has_ticket, expected):
+    a = Diary(*lot_with("a"))
+    if has_ticket:
+        a.add(None, 3, group="season")
+    a.book(5, 7)
+    a.add(None, None, group="vip", merge=True)
+    assert a.days() == expected
