@@ -19,6 +19,7 @@ from parkingd import __version__
 from parkingd.cli.commands.ctl_commands import run
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse
+from parkingd.cli.grammar.repeated_flags import repeated_flag_warning
 from parkingd.cli.session.ctl_session import (
     EXIT_BUG,
     EXIT_DONE,
@@ -85,6 +86,7 @@ def _run(argv: Sequence[str]) -> int:
         _follow_time_zone(command, session)
         if "TZ" in os.environ and not used_zone():
             _check_time_zone(command, session)
+        _warn_of_repeated_flags(command, session)
         return run(command, session)
     except KeyboardInterrupt:
         session.fail(_interrupted(session))
@@ -119,6 +121,16 @@ def _check_time_zone(command: str, session: Session) -> None:
         if zone is not None:
             reason = f"the time zone {zone!r} in TZ is unknown here, so local times are UTC"
             session.note("unknown_time_zone", reason, "correct TZ, or install the package tzdata")
+
+
+def _warn_of_repeated_flags(command: str, session: Session) -> None:
+    if (warning := repeated_flag_warning(command, session.args)) is None:
+        return
+    text, hint = warning
+    if session.wants_json:
+        session.note("repeated_flag", text, hint)
+    else:
+        session.warn([text], [hint])
 
 
 def _interrupted(session: Session) -> Trouble:

@@ -148,6 +148,14 @@ class Exit(Answer):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class HolidayRow:
+    """Consecutive holidays."""
+
+    first: str
+    last: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Thresholds:
     """When a lot becomes almost full or full, and when it ceases to be, in percent of the
     spaces."""
@@ -214,6 +222,11 @@ class LotCounts:
     admit_source: str | None = None
     admit_until: datetime | None = None
     admit_hours: WeeklyHours | None = None
+    admit_timetable: tuple[WeeklyHours, ...] = ()
+    holidays: tuple[HolidayRow, ...] = ()
+    is_holiday: bool = False
+    closed_to_visitors: bool = False
+    needs_version: str | None = None
     time_zone: str | None = None
     time_zone_rule: str | None = None
     parts: CountParts | None = None

@@ -412,7 +412,7 @@ class Requests:
         ``days``, ``hours``, ``zone``: for ``admit``, when the value applies instead of the other.
         ``clear``: for ``almost-full`` and ``full``, the percentage below which the state clears.
         ``group``: for ``spaces`` and ``limit``, the group of known plates. The value ``"none"``
-        removes a limit.
+        removes a limit, or the ``holidays``, which are a text such as ``"2027-12-24..2028-01-02"``.
         """
         try:
             verb, args = setting_of(what, value, group)
@@ -453,7 +453,8 @@ class Requests:
         request: str | None = None,
     ) -> Change:
         """Keep a gate ``open`` or ``closed`` on ``days`` such as ``"mon-fri"``, at ``hours`` such
-        as ``"6-19"``. This replaces the hours of that mode, and ``hours="none"`` removes them."""
+        as ``"6-19"`` or ``"mon-fri 7-19; sat 9-14"``. This replaces the hours of that mode, and
+        ``hours="none"`` removes them."""
         terms = {"days": days, "hours": hours, "zone": zone}
         return self._set("set_timetable", request, reason, gate=gate, mode=mode, **terms)
 

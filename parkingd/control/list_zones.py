@@ -26,12 +26,10 @@ def with_zone_rules(command: WithZone) -> WithZone:
         zone = stored(row.terms.zone) if row.terms.is_weekly or row.terms.zone else ""
         return row if zone == row.terms.zone else row._replace(terms=row.terms._replace(zone=zone))
 
-    if isinstance(command, SetTimetable):
-        terms = command.terms
-        return replace(command, terms=terms and terms._replace(zone=stored(terms.zone)))
+    if isinstance(command, SetTimetable) or (isinstance(command, SetRule) and command.rows):
+        rows = tuple(it._replace(zone=stored(it.zone)) for it in command.rows)
+        return replace(command, rows=rows)
     if isinstance(command, SetRule):
-        if command.terms.is_weekly:
-            return replace(command, terms=command.terms._replace(zone=stored(command.terms.zone)))
         if command.key != TIME_ZONE or command.value == NO_ZONE:
             return command
         zone = stored(str(command.value)) if command.value else ""

@@ -47,6 +47,7 @@ from parkingd.protocol.api.commands import (
     Remove,
     SetGates,
     SetGroupSpaces,
+    SetHolidays,
     SetInside,
     SetLimit,
     SetMode,
@@ -126,12 +127,22 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
     (
         "set_timetable",
         {"gate": 3, "mode": "open", "days": "weekdays", "hours": "6-19", "zone": "UTC UTC0"},
-        SetTimetable(3, "open", Terms(None, "mon-fri", "06:00-19:00", "UTC UTC0"), None),
+        SetTimetable(3, "open", (Terms(None, "mon-fri", "06:00-19:00", "UTC UTC0"),), None),
     ),
     (
         "set_timetable",
         {"gate": 3, "mode": "closed", "hours": "none"},
-        SetTimetable(3, "closed", None, None),
+        SetTimetable(3, "closed", (), None),
+    ),
+    (
+        "set_timetable",
+        {"gate": 3, "mode": "open", "hours": "Mo-Fr 7-19; sat 0-24"},
+        SetTimetable(3, "open", (Terms(None, "mon-fri", "07:00-19:00"), Terms(None, "sat")), None),
+    ),
+    (
+        "set_holidays",
+        {"holidays": "2099-1-2, 2099-01-01"},
+        SetHolidays("2099-01-01..2099-01-02", None),
     ),
     ("name_gate", {"gate": 3, "name": " Nord  1 ", "request": ID}, NameGate(3, "Nord 1", ID)),
     ("let_in", {"plate": "A1", "gate": 3, "request": ID}, LetIn("A1", 3, ID)),

@@ -38,9 +38,9 @@ START_MS: Final = 500
 """The time in which an order must be sent."""
 
 
-def free_on_signs(state: str, free: int, free_for_all: int | None) -> int:
+def free_on_signs(state: str, free: int, free_for_all: int | None, closed_to_visitors: bool) -> int:
     """The spaces that a driver without a permit can get, from these fields of a `Lot`."""
-    if state in ("full", "closed"):
+    if closed_to_visitors or state in ("full", "closed"):
         return 0
     return max(0, free if free_for_all is None else free_for_all)
 
@@ -113,7 +113,7 @@ class Signs:
 
     def _free(self, now: Now) -> int:
         lot = self._read_lot(now)
-        return free_on_signs(lot.state, lot.free, lot.free_for_all)
+        return free_on_signs(lot.state, lot.free, lot.free_for_all, lot.closed_to_visitors)
 
     def _is_writer(self, sign: Display | Relay) -> bool:
         if not self._is_ready():

@@ -20,6 +20,7 @@ from parkingd.carpark.health.openings import Culprit, Openings, lane_name
 from parkingd.carpark.health.readers import ALL, TAGGED, UNTAGGED, loss_of
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.lot.devices import LOOP, MQTT, OUT, CameraPlace
+from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.node_warnings import NEW_VERSION, NodeWarning, WarningKind
@@ -185,6 +186,8 @@ class LaneCheck:
         unowned = _find(warnings, WarningKind.GATES_UNOWNED)
         if unowned is not None and self._is_stopped_by(unowned, gate):
             yield _Obstacle("nodes", unowned)
+        if self._shared.gate_mode(gate, self._now) == OPEN:
+            return  # The barrier stays up without a reading.
         # A camera whose messages name their gate may serve any lane that has none of its own.
         cameras = self._places.get(gate) or self._places.get(0, {})
         entering = {name: it for name, it in cameras.items() if it.admits}

@@ -13,6 +13,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.operator.group_settings import set_for_group
+from parkingd.carpark.operator.holiday_settings import set_holidays
 from parkingd.carpark.operator.mode_settings import set_admission, set_mode, set_timetable
 from parkingd.carpark.operator.register_writes import write_registers
 from parkingd.carpark.operator.waiting_drivers import dismiss_driver, end_wait
@@ -25,12 +26,13 @@ from parkingd.core.lot.groups import group_register, limit_register, shown_setti
 from parkingd.core.lot.guarded_levels import UNGUARDED
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING
 from parkingd.core.lot.metadata import FOUNDING_KEYS, LotMetadata, value_of
-from parkingd.core.lot.modes import ADMISSION, hours_text, shown_hours
+from parkingd.core.lot.modes import ADMISSION, shown_hours
 from parkingd.core.lot.registers import (
     ADMIT,
     ALMOST_FULL,
     APART_KEY,
     CLOSED,
+    HOLIDAYS,
     KNOWN,
     LOOK_ALIKES,
     NEAR_MATCH,
@@ -49,6 +51,7 @@ from parkingd.core.lot.registers import (
     pulse_key,
 )
 from parkingd.core.lot.timetables import PERSON
+from parkingd.core.lot.weekly_hours import hours_text
 from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
@@ -59,6 +62,7 @@ from parkingd.protocol.api.commands import (
     PulseGate,
     SetGates,
     SetGroupSpaces,
+    SetHolidays,
     SetInside,
     SetLimit,
     SetLot,
@@ -138,6 +142,8 @@ class LotSettings:
                 return self._unknown_gate(gate) or set_mode(self._shared, command, now)
             case SetTimetable(gate=gate):
                 return self._unknown_gate(gate) or set_timetable(self._shared, command, now)
+            case SetHolidays():
+                return set_holidays(self._shared, command, now)
             case PulseGate(gate=gate):
                 return self._unknown_gate(gate) or self._pulse(command, now)
             case DismissDriver(gate=gate):
@@ -154,7 +160,7 @@ class LotSettings:
         outcome: Outcome
         if key == ADMIT:
             outcome = set_admission(self._shared, command, now)
-            value = KNOWN if command.terms.is_weekly else value  # Known plates only, at times.
+            value = KNOWN if command.rows else value  # Known plates only, at times.
         else:
             new = zone_name(str(value)) if key == TIME_ZONE else value
             change = SettingChange(shown(key), self._value(key), new)
@@ -320,6 +326,12 @@ class LotSettings:
         groups = [self._group_row(group_register(it)) for it in sorted(self._record.groups)]
         groups += [self._group_row(limit_register(it)) for it in sorted(self._record.limits)]
         rows = (*(row for key in (*ordinary, *touched) for row in self._rows(key, now)), *groups)
+        if (written := self._source(HOLIDAYS)) is not None:
+            calendar = self._record.modes.calendar
+            holidays = calendar.holidays.not_over(
+                calendar.day(self._shared.clock.site_time(now).ms)
+            )
+            rows += (self._written_row(HOLIDAYS, holidays.text, written),)
         counted = self._record.setting_event(COUNTED)
         if counted is not None:
             rows += (self._written_row("counted-by-hand", self._record.hand_count.cars, counted),)
@@ -354,12 +366,12 @@ class LotSettings:
                 row = replace(row, old=None, by=None, time=None, reason="")
             row = replace(row, source=mode.source, until=mode.until_ms)
         yield replace(row, value=mode.value)
-        for weekly in timetable.weekly:
-            text = hours_text(weekly)
+        for value in dict.fromkeys(it.value for it in timetable.weekly):
+            text = hours_text(timetable.rows_of(value))
             if gate == ADMISSION:
-                yield replace(self._row(key), key="admit-hours", value=f"{weekly.value} {text}")
-            elif event := self._source(hours_key(weekly.value, gate)):
-                yield self._written_row(shown_hours(weekly.value, gate), text, event)
+                yield replace(self._row(key), key="admit-hours", value=f"{value} {text}")
+            elif event := self._source(hours_key(value, gate)):
+                yield self._written_row(shown_hours(value, gate), text, event)
 
     def _row(self, key: str) -> SettingRow:
         event = self._source(key)

@@ -2,22 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.operator.register_writes import write_registers
-from parkingd.core.events.terms import NO_TERMS
-from parkingd.core.lot.guarded_levels import LEVEL_OF_TIMETABLES, UNGUARDED
-from parkingd.core.lot.modes import ADMISSION, hours_text, shown_hours
+from parkingd.core.events.terms import EVERY_DAY, days_text
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.lot.modes import ADMISSION, level_of_value, shown_hours
 from parkingd.core.lot.registers import ADMIT, ALL, AUTO, CLOSED, KNOWN, gate_key, hours_key
-from parkingd.core.lot.timetables import PERSON, TIMETABLE, Hold, Timetable, Weekly
+from parkingd.core.lot.timetables import PERSON, TIMETABLE, Hold, Timetable
+from parkingd.core.lot.weekly_hours import Weekly, days_in, hours_text, rows_text, stored_hours
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import local_text
-from parkingd.protocol.api.commands import SetMode, SetRule, SetTimetable
+from parkingd.protocol.api.commands import SetLot, SetMode, SetRule, SetTimetable
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.values.limits import HOLD_S_MAX
+from parkingd.protocol.values.limits import HOLD_S_MAX, TEXT_LENGTH_MAX
 
 _CLOCK_UNTRUSTED: Final = Failure(
     ErrorCode.USAGE,
@@ -41,64 +43,102 @@ def set_mode(shared: NodeContext, command: SetMode, now: Now) -> Change | Failur
                 "the end must be in the future, and within a year", "invalid_end", field="until"
             )
             return Failure(ErrorCode.USAGE, reason, hint)
-    outcome = write_registers(
-        shared,
-        command,
-        ((gate_key(gate), Hold(command.mode, until_ms).stored),),
-        (SettingChange(f"gate-{gate}", timetable.mode(time).value, command.mode),),
-        command.current,
-        now,
-        needed_level=UNGUARDED if until_ms is None else LEVEL_OF_TIMETABLES,
-    )
-    if until_ms is not None:
-        return _extended(outcome, metadata.until_text(until_ms))
-    if not timetable.weekly:
-        return outcome
-    if command.mode != AUTO:
-        return _extended(outcome, "", _overridden(gate))
-    return _extended(outcome, _present_mode(shared, Timetable(None, timetable.weekly), now))
+    key, hold = gate_key(gate), Hold(command.mode, until_ms)
+    change = SettingChange(f"gate-{gate}", timetable.mode(time).value, command.mode)
+    after = metadata.modes.after_write(gate, key, hold.stored)
+    outcome = write_timetable(shared, command, (key, hold.stored), change, command.current, now)
+    words, warnings = metadata.until_text(until_ms), _exit_warnings(metadata, command)
+    if until_ms is None and timetable.weekly:
+        if command.mode == AUTO:
+            words = _present_mode(shared, after, now)
+        else:
+            warnings.append(_overridden(gate))
+    if (old := timetable.hold_at(time.ms)) is not None:
+        if old.until_ms is not None:
+            words += f"; it replaces {_hold_text(metadata, old)}"
+        ends_first = until_ms is not None and (old.until_ms is None or until_ms < old.until_ms)
+        if ends_first and old.value != hold.value:
+            warnings.append(_cut_short(metadata, gate, old))
+    return extended(outcome, words, *warnings)
 
 
 def set_timetable(shared: NodeContext, command: SetTimetable, now: Now) -> Change | Failure:
     """Replace or remove the open or the closed hours of a gate."""
-    gate, value = command.gate, command.mode
-    before = shared.replica.state.metadata.modes.timetable(gate)
-    old = next((it for it in before.weekly if it.value == value), None)
-    new = None if command.terms is None else Weekly(value, command.terms)
-    outcome = write_registers(
-        shared,
-        command,
-        ((hours_key(value, gate), AUTO if new is None else new.stored),),
-        (SettingChange(shown_hours(value, gate), hours_text(old), hours_text(new)),),
-        None,
-        now,
-        needed_level=UNGUARDED if new is None else LEVEL_OF_TIMETABLES,
-    )
-    weekly = [it for it in before.weekly if it is not old] + ([new] if new else [])
-    after = Timetable(before.hold, tuple(sorted(weekly, key=lambda it: it.value != CLOSED)))
-    if new is not None and after.mode(shared.clock.site_time(now)).source == PERSON:
-        return _extended(outcome, "", _overridden(gate))
-    return _extended(outcome, _present_mode(shared, after, now))
+    metadata, gate, value = shared.replica.state.metadata, command.gate, command.mode
+    old = metadata.modes.timetable(gate).rows_of(value)
+    new = tuple(Weekly(value, it) for it in command.rows)
+    key, stored = hours_key(value, gate), stored_hours(new) if new else AUTO
+    change = SettingChange(shown_hours(value, gate), hours_text(old), hours_text(new))
+    after = metadata.modes.after_write(gate, key, stored)
+    outcome = write_timetable(shared, command, (key, stored), change, None, now)
+    warnings = [*_day_warnings(old, new), *(_exit_warnings(metadata, command) if new else ())]
+    if new and after.mode(shared.clock.site_time(now)).source == PERSON:
+        return extended(outcome, "", *warnings, _overridden(gate))
+    return extended(outcome, _present_mode(shared, after, now), *warnings)
 
 
 def set_admission(shared: NodeContext, command: SetRule, now: Now) -> Change | Failure:
     """Set who is admitted, always or at some hours."""
     timetable = shared.replica.state.metadata.modes.timetable(ADMISSION)
-    value = str(command.value)
-    weekly = None if command.terms == NO_TERMS else Weekly(value, command.terms)
-    outcome = write_registers(
-        shared,
-        command,
-        ((ADMIT, value if weekly is None else weekly.stored),),
-        (SettingChange(ADMIT, timetable.mode(shared.site_time(now)).value, value),),
-        command.current,
-        now,
-        needed_level=UNGUARDED if weekly is None else LEVEL_OF_TIMETABLES,
-    )
-    if weekly is not None:
-        other = ALL if value == KNOWN else KNOWN
-        return _extended(outcome, f" {hours_text(weekly)}, {other} at other times")
-    return _extended(outcome, " at all times; the hours are removed" if timetable.weekly else "")
+    value, old = str(command.value), timetable.weekly
+    new = tuple(Weekly(value, it) for it in command.rows)
+    change = SettingChange(ADMIT, timetable.mode(shared.site_time(now)).value, value)
+    write = ADMIT, stored_hours(new) if new else value
+    outcome = write_timetable(shared, command, write, change, command.current, now)
+    if new:
+        words = f" {hours_text(new)}, {ALL if value == KNOWN else KNOWN} at other times"
+    else:
+        words = " at all times; the hours are removed" if old else ""
+    if old and old != new:
+        words += f"; it replaces {old[0].value} {hours_text(old)}"
+    return extended(outcome, words, *_day_warnings(old, new))
+
+
+def write_timetable(
+    shared: NodeContext,
+    command: SetLot,
+    write: tuple[str, str],
+    change: SettingChange,
+    current: int | str | None,
+    now: Now,
+) -> Change | Failure:
+    """Write one (key, value) of the timetables, under the guard that the value needs."""
+    key, stored = write
+    if len(stored) > TEXT_LENGTH_MAX:
+        reason = Coded("the hours and their time zone are too long to store", "too_many_hours")
+        return Failure(ErrorCode.USAGE, reason, "give fewer rows, or the name of a time zone")
+    level = level_of_value(key, stored)
+    return write_registers(shared, command, (write,), (change,), current, now, needed_level=level)
+
+
+def _hold_text(metadata: LotMetadata, hold: Hold) -> str:
+    name = "the pause of the timetable" if hold.value == AUTO else f"the mode {hold.value}"
+    return name + (metadata.until_text(hold.until_ms) or " without an end")
+
+
+def _cut_short(metadata: LotMetadata, gate: int, old: Hold) -> str:
+    text = f"when the new mode of gate {gate} ends, {_hold_text(metadata, old)} does not return"
+    return Coded(text, "mode_replaced")
+
+
+def _exit_warnings(metadata: LotMetadata, command: SetMode | SetTimetable) -> list[str]:
+    if command.mode != CLOSED or not metadata.devices.lets_out(command.gate):
+        return []
+    text = f"cars still leave through gate {command.gate}: a closed gate only keeps cars out"
+    return [Coded(text, "cars_still_leave")]
+
+
+def _day_warnings(old: tuple[Weekly, ...], new: tuple[Weekly, ...]) -> Iterator[str]:
+    """The warnings for rows that were probably meant otherwise: as an addition to the old rows, or
+    as an exception to another row."""
+    if old and new and old[0].value == new[0].value and days_in(old).isdisjoint(days_in(new)):
+        days, both = days_text(days_in(old)), rows_text([it.terms for it in (*old, *new)])
+        text = f"the hours of {days} are removed; to keep them too, give --hours '{both}'"
+        yield Coded(text, "days_replaced", days=days)
+    if repeated := days_in(new, times=2):
+        days = days_text(repeated) or EVERY_DAY
+        text = f"several rows name the same days ({days}), so the hours of all of them apply"
+        yield Coded(text, "days_overlap", days=days)
 
 
 def _present_mode(shared: NodeContext, timetable: Timetable, now: Now) -> str:
@@ -117,7 +157,7 @@ def _overridden(gate: int) -> str:
     return Coded(text, "timetable_overridden")
 
 
-def _extended(outcome: Change | Failure, words: str, *warnings: str) -> Change | Failure:
+def extended(outcome: Change | Failure, words: str, *warnings: str) -> Change | Failure:
     """The response with more words and warnings, if it reports a new change."""
     if isinstance(outcome, Failure) or not outcome.settings:
         return outcome

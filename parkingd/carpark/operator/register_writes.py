@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.carpark.operator.version_guard import require_level
+from parkingd.carpark.operator.version_guard import require_level, way_back_warnings
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.core.cars.stays import VERB_SET
 from parkingd.core.events.kinds import Setting
@@ -12,6 +12,7 @@ from parkingd.protocol.api.commands import SetLot
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
 
 
 def write_registers(
@@ -43,14 +44,16 @@ def write_registers(
             f"{first.key} is {first.old}, not {current}: nothing was changed",
             "look at it with `parkingd-ctl settings`, then decide again",
         )
+    warnings = way_back_warnings(shared, needed_level)
     if needed_level != UNGUARDED and (refusal := require_level(shared, needed_level, now)):
         return refusal
     created: list[Dot] = []
     for (key, new), change in zip(values, changes, strict=True):
         estimate_start.before_setting(shared, key, new, now)
+        old = change.old if len(str(change.old)) <= TEXT_LENGTH_MAX else None
         # Only the first event carries the request id: one request has one effect.
-        body = Setting(key, new, None if created else command.request, command.reason, change.old)
+        body = Setting(key, new, None if created else command.request, command.reason, old)
         event = shared.replica.mint(body, shared.event_time_ms(now))
         created.append((event.origin, event.seq))
     what = ", ".join(f"{change.key}: {change.old} -> {change.new}" for change in changes)
-    return Change((), tuple(created), (), what, changes)
+    return Change((), tuple(created), warnings, what, changes)

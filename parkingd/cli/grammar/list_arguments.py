@@ -12,6 +12,7 @@ from parkingd.cli.grammar.file_arguments import (
 )
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import list_action_hint
+from parkingd.cli.grammar.repeated_flags import LastValue
 from parkingd.cli.grammar.shared_arguments import (
     add_region,
 )
@@ -116,7 +117,10 @@ def add_list(parser: argparse.ArgumentParser) -> None:
         " 30d (from now); default: never",
     )
     for flag, (metavar, about) in _TERM_FLAGS.items():
-        parser.add_argument(flag, metavar=metavar, help=about)
+        is_weekly = flag in ("--days", "--hours")
+        parser.add_argument(
+            flag, metavar=metavar, action=LastValue if is_weekly else "store", help=about
+        )
     parser.add_argument(
         "--deny",
         action="store_true",

@@ -7,13 +7,16 @@ from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import setting_hint
+from parkingd.cli.grammar.repeated_flags import LastValue
 from parkingd.cli.grammar.shared_arguments import (
     add_reason,
 )
 from parkingd.cli.text.flag_parser import Table, did_you_mean
 from parkingd.client.operations.conventions import THRESHOLDS
 from parkingd.core.lot import registers
-from parkingd.core.lot.registers import ADDRESS, RULES, TIME_ZONE
+from parkingd.core.lot.holidays import EXAMPLE_HOLIDAYS, NO_HOLIDAYS
+from parkingd.core.lot.registers import ADDRESS, HOLIDAYS, RULES, TIME_ZONE
+from parkingd.core.lot.weekly_hours import EXAMPLE_ROWS
 from parkingd.errors import UsageError
 
 GATE_NAME: Final = "gate-name"
@@ -52,6 +55,8 @@ SETTING_TABLE: Final[Table] = (
     ("full", "1 to 100", str(registers.DEFAULT_THRESHOLDS.full),
      "the occupancy, in percent, that is shown as full"),
     *(row for rule in RULES.values() for row in _rows(rule)),
+    (HOLIDAYS, "dates or none", NO_HOLIDAYS,
+     "the dates on which no gate's open hours apply, and the hours of admit let no visitor in"),
 )  # fmt: skip
 SETTINGS: Final = tuple(row[0] for row in SETTING_TABLE[1:] if row[0])
 """The settings that `set` can change."""
@@ -84,8 +89,8 @@ def add_set(parser: argparse.ArgumentParser) -> None:
     )
     _add_weekly(
         parser,
-        "for admit, the hours at which the value applies, such as 19-7; the other value"
-        " applies at other times; default: always",
+        f"for admit, the hours at which the value applies, such as 19-7 or '{EXAMPLE_ROWS}';"
+        " the other value applies at other times; default: always",
     )
     parser.add_argument(
         "--if-current",
@@ -97,10 +102,11 @@ def add_set(parser: argparse.ArgumentParser) -> None:
 
 
 def _add_weekly(parser: argparse.ArgumentParser, about_hours: str) -> None:
-    parser.add_argument("--hours", metavar="HOURS", help=about_hours)
+    parser.add_argument("--hours", metavar="HOURS", action=LastValue, help=about_hours)
     parser.add_argument(
         "--days",
         metavar="DAYS",
+        action=LastValue,
         help="the weekdays on which those hours begin: mon-fri or sat,sun; default: every day",
     )
     parser.add_argument(
@@ -145,6 +151,8 @@ def _check_values(given: argparse.Namespace, hint: str | None) -> None:
         type_, wanted, example = str, "a name", f"{given.what} 'Market Street'"
     elif given.what == _ZONE:
         type_, wanted, example = str, "a name", f"{_ZONE} Europe/Berlin"
+    elif given.what == HOLIDAYS:
+        type_, wanted, example = str, "dates", f"{HOLIDAYS} {EXAMPLE_HOLIDAYS}"
     elif given.what == ADDRESS:
         type_, wanted, example = str, "an IPv4 address", f"{ADDRESS} 10.0.0.100"
     for value in (given.number, given.if_current):
@@ -226,8 +234,9 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
     )
     _add_weekly(
         parser,
-        "set the gate's weekly open or closed hours instead of its mode: 6-19, 22-6 or"
-        " 7-9,16:30-18; none removes them; default: all day, if --days is given",
+        "set the gate's weekly open or closed hours instead of its mode: 6-19, 22-6,"
+        f" 7-9,16:30-18 or '{EXAMPLE_ROWS}'; none removes them;"
+        " default: all day, if --days is given",
     )
     parser.add_argument(
         "--if-current",

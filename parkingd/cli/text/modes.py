@@ -8,6 +8,7 @@ from typing import Final
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.registers import AUTO
 from parkingd.core.lot.timetables import CLOCK, PERSON, TIMETABLE
+from parkingd.core.lot.weekly_hours import Weekly, hours_text
 from parkingd.formats.documents.document_values import Document
 
 LONG_TIME: Final = "%a %Y-%m-%d %H:%M"
@@ -40,11 +41,21 @@ def source_note(source: str | None, until: datetime | str | None, form: str = LO
 
 
 def with_admission_note(lot: Document) -> Document:
-    """The fields of a lot, with those about admission as words."""
+    """The fields of a lot, with those about admission and holidays as words."""
     fields = dict(lot)
     if note := source_note(fields.pop("admit_source", None), fields.pop("admit_until", None)):
         fields["admit"] += f" {note}"
-    if hours := fields.pop("admit_hours", None):
-        terms = Terms(days=hours["days"], hours=hours["hours"], zone=hours["zone"])
-        fields["admit"] += f"; {hours['value']} {terms.schedule}"
+    first = fields.pop("admit_hours", None)
+    if rows := fields.pop("admit_timetable", [first] if first else []):
+        fields["admit"] += f"; {rows[0]['value']} {hours_text([_weekly(it) for it in rows])}"
+    today = " (today is a holiday)" if fields.pop("is_holiday", False) else ""
+    if periods := fields.get("holidays"):
+        dates = ("..".join(dict.fromkeys((it["first"], it["last"]))) for it in periods)
+        fields["holidays"] = ",".join(dates) + today
+    if fields.pop("closed_to_visitors", False) and fields["state"] != "closed":
+        fields["admit"] += "; signs show no spaces"
     return fields
+
+
+def _weekly(row: Document) -> Weekly:
+    return Weekly(row["value"], Terms(days=row["days"], hours=row["hours"], zone=row["zone"]))

@@ -316,13 +316,15 @@ def _formatted(field: str, value: object) -> str:
 
 def _is_shown(field: str, value: object) -> bool:
     """Whether a table has a line for this field of a single object."""
-    if field.partition(".")[0] in _HIDDEN or field.endswith((".warnings", "time_zone_rule")):
+    if field.partition(".")[0] in _HIDDEN or field.endswith(
+        (".warnings", "time_zone_rule", "needs_version")
+    ):
         return False
     if field == "versions" and isinstance(value, list):
         return len(value) > 1
     if field.endswith("parts") and isinstance(value, dict):
         return any(value[it] for it in ("probably_gone", "without_plate", "reserved", "counted_at"))
-    if field.endswith(("gate_names", "kept", "groups", "limits", "failover")):
+    if field.endswith(("gate_names", "kept", "groups", "limits", "holidays", "failover")):
         return bool(value)
     if field.endswith(("free_for_all", "time_zone", "isolated_s")):
         return value is not None

@@ -104,6 +104,8 @@ def _occupancy_summary(model: Model) -> list[Part]:
         return [("full", STATE_STYLES["full"]), f", {cars} more than spaces"]
     free = lot.free if lot.free_for_all is None else max(0, lot.free_for_all)
     count = f"{free} of {lot.spaces} spaces free"
+    if lot.closed_to_visitors and lot.state != "closed":
+        return [("closed to visitors", STATE_STYLES["closed"]), f", {count}"]
     if lot.state == "open":
         return [(count, "strong")]
     word = lot.state.replace("_", " ")

@@ -1,4 +1,4 @@
-"""The lines of the dashboard about the modes that depend on the time."""
+"""The lines of the dashboard about the modes that depend on the time, and the limits of groups."""
 
 from __future__ import annotations
 
@@ -20,13 +20,14 @@ SOON_MS: Final = 6 * DAY_MS
 
 
 def mode_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
-    """What applies, why and until when. Gates with the same words are named together."""
+    """What applies, why and until when, and the use of each limit. Gates with the same words are
+    named together."""
 
     def note(source: str | None, until: datetime | None) -> str:
         is_soon = until is not None and until.timestamp() * 1_000 - now.wall_ms < SOON_MS
         return source_note(source, until, "%a %H:%M" if is_soon else LONG_TIME)
 
-    notes = []
+    notes = ["holiday"] if model.lot and model.lot.is_holiday else []
     if (lot := model.lot) and (why := note(lot.admit_source, lot.admit_until)):
         notes.append(f"admits {lot.admit} {why}")
     gates: defaultdict[str, list[str]] = defaultdict(list)
@@ -36,6 +37,9 @@ def mode_lines(model: Model, ui: Ui, width: int, now: Moment) -> list[Line]:
             gates[f"{held}{gate.mode} {why}"].append(str(gate.gate))
     for words, numbers in gates.items():
         notes.append(f"{'gates' if numbers[1:] else 'gate'} {', '.join(numbers)} {words}")
+    for it in model.lot.limits if model.lot else ():
+        beyond = f" ({it.beyond} beyond)" if it.beyond else ""
+        notes.append(f"limit {it.group}: {it.used} of {it.limit}{beyond}")
     rows = wrapped("; ".join(notes), width)
     if len(rows) > LINES_MAX:
         rows[LINES_MAX - 1 :] = [" ".join(rows[LINES_MAX - 1 :])]

@@ -8,6 +8,7 @@ day on which they begin.
 from __future__ import annotations
 
 import re
+from collections.abc import Set
 from functools import lru_cache
 from itertools import chain, groupby
 from typing import Final, NamedTuple
@@ -21,6 +22,8 @@ RANGES_MAX: Final = 4
 """The maximum number of ranges of hours in one entry."""
 
 DAY_MINUTES: Final = 24 * 60
+EVERY_DAY: Final = "daily"
+ALL_DAY: Final = "00:00-24:00"
 
 _DAYS: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 _GERMAN_DAYS: Final = (
@@ -36,7 +39,7 @@ _DAY_SETS: Final = {
     "weekdays": "mon-fri",
     "weekend": "sat-sun",
     "weekends": "sat-sun",
-    "daily": "mon-sun",
+    EVERY_DAY: "mon-sun",
     "all": "mon-sun",
 }
 _DASH: Final = re.compile("\\s*(?:[-\N{EN DASH}]|\\bto\\b)\\s*")
@@ -95,7 +98,7 @@ class Terms(NamedTuple):
     @property
     def schedule(self) -> str:
         """The days and hours with their zone, for people."""
-        return f"{self.days or 'daily'} {self.hours}".strip() + f" ({zone_name(self.zone)})"
+        return f"{self.days or EVERY_DAY} {self.hours}".strip() + f" ({zone_name(self.zone)})"
 
 
 NO_TERMS: Final = Terms()
@@ -142,7 +145,11 @@ def weekly_phase(terms: Terms, now_ms: int) -> Phase:
 
 def parse_days(text: str) -> str:
     """The canonical text of weekdays, such as ``mon-wed,fri``. Raises ValueError."""
-    days = weekdays(text)
+    return days_text(weekdays(text))
+
+
+def days_text(days: Set[int]) -> str:
+    """The canonical text of these weekdays, with 0 for Monday; empty for all seven."""
     if len(days) == len(_DAYS):
         return ""
     runs = [list(run) for is_in, run in groupby(range(7), days.__contains__) if is_in]
@@ -158,7 +165,7 @@ def _day_range_text(first: int, last: int) -> str:
 def weekdays(text: str) -> frozenset[int]:
     """The days that the text names, with 0 for Monday; all for an empty text. Raises ValueError."""
     days: set[int] = set()
-    for item in _items(text) or ["daily"]:
+    for item in _items(text) or [EVERY_DAY]:
         ends = [_weekday(word) for word in _DAY_SETS.get(item, item).split("-")]
         if len(ends) > 2 or -1 in ends:
             raise ValueError(
@@ -175,7 +182,11 @@ def weekdays(text: str) -> frozenset[int]:
 
 def parse_hours(text: str) -> str:
     """The canonical text of hours, such as ``06:00-09:00,22:00-02:00``. Raises ValueError."""
-    ranges = minute_ranges(text)
+    return ranges_text(minute_ranges(text))
+
+
+def ranges_text(ranges: tuple[tuple[int, int], ...]) -> str:
+    """The canonical text of these `minute_ranges`; empty for the whole day."""
     if ranges == ((0, DAY_MINUTES),):
         return ""
     shown = ((start, end if end <= DAY_MINUTES else end - DAY_MINUTES) for start, end in ranges)
@@ -191,7 +202,7 @@ def minute_ranges(text: str) -> tuple[tuple[int, int], ...]:
     """(start, end) of each range, in minutes after the midnight before its start; the whole day for
     an empty text. The end is excluded. Raises ValueError."""
     ranges: set[tuple[int, int]] = set()
-    for item in _items(text) or ["0-24"]:
+    for item in _items(text) or [ALL_DAY]:
         ends = [_minute(word) for word in item.split("-")]
         if len(ends) != 2 or -1 in ends or ends[0] in (ends[1], DAY_MINUTES):
             raise ValueError(

@@ -269,6 +269,14 @@ class Devices:
         cameras = (it for it in self.cameras.values() if it.get("gate") == gate)
         return {it.get("direction") for it in cameras} == {OUT}
 
+    def lets_out(self, gate: int) -> bool:
+        """Whether cars leave through this gate, by its own table or else by its cameras."""
+        if gate in self.gates:
+            return self.gates[gate].direction != IN
+        return any(
+            it.get("direction") != IN for it in self.cameras.values() if it.get("gate") == gate
+        )
+
     def loops(self, *, is_entry: bool) -> list[int]:
         """The gates at which an induction loop reports the cars in this direction."""
         other_way = OUT if is_entry else IN

@@ -13,6 +13,8 @@ UNGUARDED: Final = 0
 """The needed level of data that no release would misread."""
 LEVEL_OF_TIMETABLES: Final = 6
 """The first level that knows timetables, modes with an end, and the limits of groups."""
+LEVEL_OF_HOLIDAYS: Final = 7
+"""The first level that knows holidays, and weekly hours with several rows."""
 
 
 class GuardedLevel(NamedTuple):
@@ -24,27 +26,32 @@ class GuardedLevel(NamedTuple):
     """The format of a database with such data. Every earlier release refuses it."""
 
 
-GUARDED_LEVELS: Final = {LEVEL_OF_TIMETABLES: GuardedLevel("0.6.0", database_format=4)}
+GUARDED_LEVELS: Final = {
+    LEVEL_OF_TIMETABLES: GuardedLevel("0.6.0", database_format=4),
+    LEVEL_OF_HOLIDAYS: GuardedLevel("0.7.0", database_format=5),
+}
 
 _LEVEL_3_SUFFIX: Final = "+level3"
 """Versions 0.3.0 and 0.4.0 append this to the mode, against 0.2.0. This version only ignores it."""
 
 
 def guarded_mode(mode: str, level: int) -> str:
-    """The value of the register ``admission`` that keeps out the nodes below this level."""
-    return mode + _suffix(level)
+    """The value of the register ``admission`` that keeps out the nodes below this level. The lower
+    levels follow it, because a node appends its own level unless the value ends with that."""
+    return mode + "".join(_suffix(it) for it in sorted(GUARDED_LEVELS, reverse=True) if it <= level)
 
 
 def admission_mode(stored: str) -> str:
     """The mode in this value of the register. It keeps the suffix of an unknown level."""
     mode = stored.removesuffix(_LEVEL_3_SUFFIX)
-    return mode.removesuffix(_suffix(guard_level(mode)))
+    return mode.removesuffix(guarded_mode("", guard_level(mode)))
 
 
 def guard_level(stored: str) -> int:
-    """The known level at the end of this value of the register, or `UNGUARDED`."""
-    return next((it for it in GUARDED_LEVELS if stored.endswith(_suffix(it))), UNGUARDED)
+    """The highest known level at the end of this value of the register, or `UNGUARDED`."""
+    levels = (it for it in GUARDED_LEVELS if stored.endswith(guarded_mode("", it)))
+    return max(levels, default=UNGUARDED)
 
 
 def _suffix(level: int) -> str:
-    return "" if level == UNGUARDED else f"+level{level}"
+    return f"+level{level}"

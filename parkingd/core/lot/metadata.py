@@ -53,6 +53,7 @@ from parkingd.core.lot.registers import (
     GATES_MAX,
     GUARD_REASON,
     HELD_KEYS,
+    HOLIDAYS,
     LIKELY,
     NEAR_MATCH,
     POLICY,
@@ -81,7 +82,7 @@ FOUNDING_KEYS: Final = ("spaces", "gates", "admission")
 """Registers whose first value is the one in the founding."""
 
 KNOWN_KEYS: Final = frozenset(
-    (*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES, *HELD_KEYS, *HAND_COUNT_KEYS, ACTION)
+    (*FOUNDING_KEYS, *THRESHOLD_KEYS, *RULES, *HELD_KEYS, *HAND_COUNT_KEYS, ACTION, HOLIDAYS)
 )
 """The registers that this version knows, besides the gate modes. Unknown registers are stored for
 the nodes that know them."""
@@ -313,8 +314,8 @@ class LotMetadata:
     @property
     def needed_level(self) -> int:
         """The level below which a node must be kept out. A setting may arrive before its guard."""
-        of_settings = LEVEL_OF_TIMETABLES if self.modes.timed or self.limits else UNGUARDED
-        return max(self.guard_level, of_settings)
+        of_limits = LEVEL_OF_TIMETABLES if self.limits else UNGUARDED
+        return max(self.guard_level, self.modes.needed_level, of_limits)
 
     def rule(self, key: str) -> int | str:
         """The effective value of this key of `registers.RULES`. For ``admit``, see `modes`."""
@@ -414,10 +415,16 @@ class LotMetadata:
 
     def is_closed(self, time: SiteTime) -> bool:
         """Whether every gate is closed, apart from those that only lead out."""
-        if not (closed := set(self.gates_in(CLOSED, time))):
-            return False
+        closed = set(self.gates_in(CLOSED, time))
+        return bool(closed) and closed.issuperset(self._entrances())
+
+    def is_closed_to_visitors(self, time: SiteTime) -> bool:
+        """Whether the timetables keep visitors out at every entrance."""
+        return bool(self.modes.timed) and self.modes.keep_visitors_out(self._entrances(), time)
+
+    def _entrances(self) -> list[int]:
         gates = range(1, self.gates + 1)
-        return closed.issuperset([it for it in gates if not self.devices.is_exit(it)] or gates)
+        return [it for it in gates if not self.devices.is_exit(it)] or list(gates)
 
     def fullness(self, inside: int) -> tuple[bool, bool]:
         """(almost full, full) with this many cars inside."""

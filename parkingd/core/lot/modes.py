@@ -3,56 +3,78 @@
 | register               | value                                                    |
 |------------------------|----------------------------------------------------------|
 | ``gateN``              | `Hold.stored`, or ``auto``                               |
-| ``openN``, ``closedN`` | `Weekly.stored`, or ``auto``                             |
-| ``admit``              | ``all``, ``known``, or `Weekly.stored` with one of these |
+| ``openN``, ``closedN`` | `stored_hours`, or ``auto``                              |
+| ``admit``              | ``all``, ``known``, or `stored_hours` with one of these  |
+| ``holidays``           | `Holidays.stored`, for all timetables                    |
 
 A mode shares one register with its end or its hours, so concurrent writes cannot mix them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from parkingd.core.lot.guarded_levels import LEVEL_OF_HOLIDAYS, LEVEL_OF_TIMETABLES, UNGUARDED
+from parkingd.core.lot.holidays import Holidays
 from parkingd.core.lot.registers import (
     ADMIT,
     ALL,
     AUTO,
     CLOSED,
+    HOLIDAYS,
     KNOWN,
     OPEN,
+    TIME_ZONE,
     gate_key,
     gate_of,
     hours_gate_of,
     hours_key,
 )
-from parkingd.core.lot.timetables import CLOCK, Hold, SiteTime, Timetable, Weekly
+from parkingd.core.lot.timetables import CLOCK, Calendar, Hold, SiteTime, Timetable
+from parkingd.core.lot.weekly_hours import hours_in, hours_text
+from parkingd.core.time.zones import NO_ZONE, NamedZones
 
 ADMISSION: Final = 0
 """Takes the place of a gate's number for the timetable of admission."""
-NO_HOURS: Final = "none"
 
 _NEVER_SET: Final = Timetable()
 
 
 def keys_of_timetable(gate: int) -> tuple[str, ...]:
-    """The registers of this gate, or of `ADMISSION`, in the order of precedence."""
-    if gate == ADMISSION:
-        return (ADMIT,)
-    return gate_key(gate), hours_key(CLOSED, gate), hours_key(OPEN, gate)
+    """The registers on which the mode of this gate, or of `ADMISSION`, depends."""
+    own = (gate_key(gate), hours_key(CLOSED, gate), hours_key(OPEN, gate)) if gate else (ADMIT,)
+    return (*own, HOLIDAYS, TIME_ZONE)
+
+
+def level_of_value(key: str, stored: int | str) -> int:
+    """The level below which a node would misread this value of a register of the timetables."""
+    if key == HOLIDAYS:
+        return LEVEL_OF_HOLIDAYS if Holidays.of(stored).periods else UNGUARDED
+    if gate_of(key):
+        hold = Hold.of(stored)
+        return UNGUARDED if hold is None or hold.until_ms is None else LEVEL_OF_TIMETABLES
+    if weekly := hours_in(stored):
+        return LEVEL_OF_TIMETABLES if len(weekly) == 1 else LEVEL_OF_HOLIDAYS
+    return UNGUARDED
 
 
 def shown_mode(key: str, stored: int | str) -> tuple[str, int | str] | None:
     """The key and the value for display, if they differ from those of this register."""
     if (gate := hours_gate_of(key)) is not None:
-        return shown_hours(key.removesuffix(str(gate)), gate), hours_text(Weekly.of(stored))
-    rule = Weekly.of(stored) if key == ADMIT else Hold.of(stored) if gate_of(key) else None
-    return None if rule is None else (key, rule.value)
+        return shown_hours(key.removesuffix(str(gate)), gate), hours_text(hours_in(stored))
+    if key == HOLIDAYS:
+        return key, Holidays.of(stored).text
+    if key == ADMIT and (weekly := hours_in(stored)):
+        return key, weekly[0].value
+    if gate_of(key) and (hold := Hold.of(stored)):
+        return key, hold.value
+    return None
 
 
 def mode_details(key: str, stored: int | str) -> tuple[tuple[str, int | str], ...]:
     """What `shown_mode` omits: the end of a hold, or the hours of admission."""
-    if key == ADMIT and (weekly := Weekly.of(stored)):
+    if key == ADMIT and (weekly := hours_in(stored)):
         return (("hours", hours_text(weekly)),)
     if gate_of(key) and (hold := Hold.of(stored)) and hold.until_ms is not None:
         return (("until_ms", hold.until_ms),)
@@ -64,38 +86,64 @@ def shown_hours(mode: str, gate: int) -> str:
     return f"{mode}-hours-{gate}"
 
 
-def hours_text(weekly: Weekly | None) -> str:
-    """Days, hours and time zone, for people."""
-    return NO_HOURS if weekly is None else weekly.terms.schedule
-
-
 class Modes:
     """The timetables of one lot."""
 
     def __init__(self) -> None:
         self._stored: dict[str, int | str] = {}
+        self._levels: dict[str, int] = {}
+        self._site_zone = ""
         self._timetables = {ADMISSION: Timetable(otherwise=ALL)}
         self.timed: set[int] = set()
         """The gates whose mode depends on the time, and `ADMISSION` if it does; read only."""
+        self.calendar = Calendar()
+        """The holidays in the lot's time zone; without one, in that of its first weekly hours."""
+        self.needed_level = UNGUARDED
+        """The level below which a node would misread the timetables."""
 
     def absorb(self, key: str, stored: int | str) -> bool:
-        """Take the winning value of a register. Returns False if it is not one of these."""
+        """Take the winning value of a register. Returns False unless only timetables use it."""
         gate = ADMISSION if key == ADMIT else gate_of(key) or hours_gate_of(key)
-        if gate is None:
+        if key == TIME_ZONE:
+            self._site_zone = str(stored) if stored != NO_ZONE and stored in NamedZones() else ""
+            self._update_calendar()
+        if gate is None and key != HOLIDAYS:
             return False
         self._stored[key] = stored
-        timetable = _of_admission(stored) if gate == ADMISSION else self._of_gate(gate)
-        self._timetables[gate] = timetable
+        self._levels[key] = level_of_value(key, stored)
+        self.needed_level = max(self._levels.values())
+        if gate is not None:
+            self._update(gate)
+        self._update_calendar()
+        return True
+
+    def _update(self, gate: int) -> None:
+        timetable = self._timetables[gate] = self._built(gate, self._stored)
         if timetable.is_timed:
             self.timed.add(gate)
         else:
             self.timed.discard(gate)
-        return True
 
-    def _of_gate(self, gate: int) -> Timetable:
-        hold, *hours = (self._stored.get(key, AUTO) for key in keys_of_timetable(gate))
-        weekly = (it for it in map(Weekly.of, hours) if it and it.value in (CLOSED, OPEN))
-        return Timetable(Hold.of(hold), tuple(weekly))
+    def _update_calendar(self) -> None:
+        zones = (it.terms.zone for gate in sorted(self.timed) for it in self.timetable(gate).weekly)
+        holidays = Holidays.of(self._stored.get(HOLIDAYS, ""))
+        calendar = Calendar(holidays, self._site_zone or next(zones, Calendar().zone))
+        if calendar != self.calendar:
+            self.calendar = calendar
+            for gate in list(self.timed):
+                self._update(gate)
+
+    def _built(self, gate: int, stored: Mapping[str, int | str]) -> Timetable:
+        if gate == ADMISSION:
+            return _of_admission(stored.get(ADMIT, ALL), self.calendar)
+        hours = (stored.get(hours_key(it, gate), AUTO) for it in (CLOSED, OPEN))
+        weekly = (it for rows in map(hours_in, hours) for it in rows if it.value in (CLOSED, OPEN))
+        hold = Hold.of(stored.get(gate_key(gate), AUTO))
+        return Timetable(hold, tuple(weekly), calendar=self.calendar)
+
+    def after_write(self, gate: int, key: str, stored: str) -> Timetable:
+        """The timetable that this gate has once one of its registers has this value."""
+        return self._built(gate, self._stored | {key: stored})
 
     def timetable(self, gate: int) -> Timetable:
         """The timetable of this gate, or of `ADMISSION`."""
@@ -120,10 +168,22 @@ class Modes:
                 return True
         return self._timetables[ADMISSION].mode(time).value == KNOWN
 
+    def keep_visitors_out(self, entrances: Sequence[int], time: SiteTime) -> bool:
+        """Whether all these gates deny visitors now. False for a lot whose timetables never admit a
+        visitor, because its signs are for the known plates."""
+        is_private = self._timetables[ADMISSION].hold == Hold(KNOWN)
+        if is_private and not any(self.timetable(it).rows_of(OPEN) for it in entrances):
+            return False
+        return not any(self._admits_visitors(it, time) for it in entrances)
 
-def _of_admission(stored: int | str) -> Timetable:
-    weekly = Weekly.of(stored)
-    if weekly is not None and weekly.value in (ALL, KNOWN):
-        return Timetable(None, (weekly,), ALL if weekly.value == KNOWN else KNOWN, suspended=KNOWN)
+    def _admits_visitors(self, gate: int, time: SiteTime) -> bool:
+        mode = self.value(gate, time)
+        return mode == OPEN or (mode == AUTO and not self.admits_only_known(gate, time))
+
+
+def _of_admission(stored: int | str, calendar: Calendar) -> Timetable:
+    weekly = hours_in(stored)
+    if weekly and weekly[0].value in (ALL, KNOWN):
+        return Timetable(None, weekly, ALL if weekly[0].value == KNOWN else KNOWN, KNOWN, calendar)
     has_invalid_hours = "|" in str(stored)
     return Timetable(Hold(KNOWN if stored == KNOWN or has_invalid_hours else ALL))

@@ -121,6 +121,7 @@ DAMAGED: Final = "damaged"
 TITLE: Final = "title"
 PICTURES: Final = "pictures"
 TIME_ZONE: Final = "timezone"
+HOLIDAYS: Final = "holidays"
 
 RULES: Final = {rule.key: rule for rule in (
     Rule(APART_KEY, "apart", "how nodes admit cars during a network partition",

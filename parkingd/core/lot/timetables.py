@@ -7,6 +7,9 @@ first of these rules that applies decides:
 2. Weekly hours. The closed hours of a gate precede its open hours.
 3. The mode for all other times.
 
+On a holiday, rules 2 and 3 of a timetable with weekly hours let no visitor in: ``open`` becomes
+``auto``, and ``all`` becomes ``known``.
+
 A time that is not trusted is only a lower bound. It suspends the weekly hours, and a hold that may
 have ended.
 
@@ -18,9 +21,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from parkingd.core.events.terms import Terms, weekly_phase
-from parkingd.core.lot.registers import AUTO, MODES
-from parkingd.core.time.zones import DAY_MS
+from parkingd.core.events.terms import weekly_phase
+from parkingd.core.lot.holidays import Holidays
+from parkingd.core.lot.registers import ALL, AUTO, KNOWN, MODES, OPEN
+from parkingd.core.lot.weekly_hours import Weekly
+from parkingd.core.time.zones import DAY_MS, local_day
 
 DEFAULT: Final = "default"
 PERSON: Final = "person"
@@ -28,8 +33,11 @@ TIMETABLE: Final = "timetable"
 CLOCK: Final = "clock"
 """The sources of a mode. `CLOCK`: the timetable is suspended, because the time is not trusted."""
 
-CYCLE_MS: Final = 15 * DAY_MS
-"""Weekly hours that change nothing for this long never do. A clock change can skip one week's."""
+CYCLE_MS: Final = 17 * DAY_MS
+"""Weekly hours that change nothing for this long never do, until holidays begin or end. A clock
+change can skip one week's, and the search starts up to two days early."""
+
+_ON_A_HOLIDAY: Final = {OPEN: AUTO, ALL: KNOWN}
 
 
 class SiteTime(NamedTuple):
@@ -60,28 +68,29 @@ class Hold(NamedTuple):
         return cls(value) if stored in MODES and stored != AUTO else None
 
 
-class Weekly(NamedTuple):
-    """A mode that applies on the days and at the hours of ``terms``."""
+class Calendar(NamedTuple):
+    """The holidays, and the stored time zone of their dates."""
 
-    value: str
-    terms: Terms
+    holidays: Holidays = Holidays()
+    zone: str = "UTC UTC0"
 
-    @property
-    def stored(self) -> str:
-        """The value of a register."""
-        return "|".join((self.value, self.terms.days, self.terms.hours, self.terms.zone))
+    def day(self, at_ms: int) -> int:
+        """The local date at this time."""
+        return local_day(self.zone, at_ms)[0]
 
-    @classmethod
-    def of(cls, stored: int | str) -> Weekly | None:
-        """The weekly hours in a register; None if it has no valid ones."""
-        try:
-            value, days, hours, zone = str(stored).split("|", 3)
-            terms = Terms(days=days, hours=hours, zone=zone)
-            for day in range(7):
-                weekly_phase(terms, day * DAY_MS)
-        except ValueError:
-            return None
-        return cls(value, terms)
+    def phase(self, at_ms: int) -> tuple[bool, int]:
+        """Whether this time is on a holiday, and the next time at which that may change."""
+        day, until_ms = local_day(self.zone, at_ms)
+        return self.holidays.has(day), until_ms
+
+    def eves(self) -> Iterator[int]:
+        """For each beginning and end of holidays, a time up to two days before it; ascending."""
+        for first, last in self.holidays.periods:
+            yield (first - 1) * DAY_MS
+            yield last * DAY_MS
+
+
+_NO_CALENDAR: Final = Calendar()
 
 
 class Mode(NamedTuple):
@@ -110,6 +119,7 @@ class Timetable:
         weekly: tuple[Weekly, ...] = (),
         otherwise: str = AUTO,
         suspended: str = AUTO,
+        calendar: Calendar = _NO_CALENDAR,
     ) -> None:
         """``weekly`` is in the order of precedence. ``otherwise`` is the mode outside those hours,
         and ``suspended`` the mode while the time is not trusted."""
@@ -117,9 +127,14 @@ class Timetable:
         self.weekly = weekly
         self.is_timed = bool(weekly) or (hold is not None and hold.until_ms is not None)
         """Whether the mode depends on the time."""
+        self._calendar = calendar
         self._otherwise = Mode(otherwise, DEFAULT)
         self._suspended = Mode(suspended, CLOCK)
         self._cached: tuple[range, Mode] = range(0), self._otherwise
+
+    def rows_of(self, value: str) -> tuple[Weekly, ...]:
+        """The weekly hours of this mode."""
+        return tuple(it for it in self.weekly if it.value == value)
 
     def hold_at(self, at_ms: int) -> Hold | None:
         """The hold, unless it has ended by this time."""
@@ -159,15 +174,20 @@ class Timetable:
 
     def _weekly_mode(self, at_ms: int) -> Mode:
         value, edge_ms = self._weekly_value(at_ms)
-        while edge_ms < at_ms + CYCLE_MS:
-            following, next_edge_ms = self._weekly_value(edge_ms)
-            if following != value:
-                return Mode(value, TIMETABLE, edge_ms)
-            edge_ms = next_edge_ms
+        for start_ms in (at_ms, *self._calendar.eves()):
+            edge_ms = max(edge_ms, start_ms)
+            while edge_ms < start_ms + CYCLE_MS:
+                following, next_edge_ms = self._weekly_value(edge_ms)
+                if following != value:
+                    return Mode(value, TIMETABLE, edge_ms)
+                edge_ms = next_edge_ms
         return Mode(value, TIMETABLE)
 
     def _weekly_value(self, at_ms: int) -> tuple[str, int]:
-        """The mode by the weekly hours, and the next time at which it may change."""
+        """The mode by the hours and the holidays, and the next time at which it may change."""
         phases = [(it.value, weekly_phase(it.terms, at_ms)) for it in self.weekly]
         value = next((value for value, phase in phases if phase.applies), self._otherwise.value)
-        return value, min(phase.until_ms for _, phase in phases)
+        is_holiday, next_day_ms = self._calendar.phase(at_ms)
+        if is_holiday:
+            value = _ON_A_HOLIDAY.get(value, value)
+        return value, min(next_day_ms, *(phase.until_ms for _, phase in phases))

@@ -21,6 +21,7 @@ from parkingd.core.lot.registers import (
     DEFAULT_GATES,
     DEFAULT_SPACES,
     DEFAULT_THRESHOLDS,
+    HOLIDAYS,
     THRESHOLD_KEYS,
     gate_of,
     hours_gate_of,
@@ -107,12 +108,16 @@ def keys_of(metadata: LotMetadata) -> list[Keys]:
 def defended_keys(metadata: LotMetadata) -> list[Keys]:
     """The registers that the winning lot of a merge writes again."""
     written = [str(key) for kind, key, _ in metadata.events if kind == "setting"]
-    return [*keys_of(metadata), HORIZON_KEYS, *((key,) for key in written if hours_gate_of(key))]
+    return [*keys_of(metadata), HORIZON_KEYS, *((key,) for key in written if _has_times(key))]
+
+
+def _has_times(key: str) -> bool:
+    return key == HOLIDAYS or hours_gate_of(key) is not None
 
 
 def fits_note(key: str) -> bool:
     """Whether a note can name a dropped value of this register, for a warning."""
-    return key != HORIZON and hours_gate_of(key) is None
+    return key != HORIZON and not _has_times(key)
 
 
 def _value(metadata: LotMetadata, key: str) -> int | str:

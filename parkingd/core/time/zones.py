@@ -79,12 +79,30 @@ def local_text(zone: str, at_ms: int) -> str:
     """A time for people, such as ``2027-01-01 08:00``. Without a stored zone it is in UTC."""
     local_ms = at_ms + offset_at(zone, at_ms).ms if zone else at_ms
     day, minute = divmod(local_ms // 60_000, 24 * 60)
-    rough_year = 1970 + local_ms // _YEAR_MS
+    text = f"{date_text(day)} {minute // 60:02}:{minute % 60:02}"
+    return text if zone else f"{text} UTC"
+
+
+@lru_cache(maxsize=128)
+def date_text(day: int) -> str:
+    """The date of this number of days since 1970, such as ``2027-01-01``."""
+    rough_year = 1970 + day * DAY_MS // _YEAR_MS
     months = product((rough_year - 1, rough_year, rough_year + 1), range(1, 13))
     year, month = max(it for it in months if _first_day(*it) <= day)
-    date = f"{year}-{month:02}-{day - _first_day(year, month) + 1:02}"
-    text = f"{date} {minute // 60:02}:{minute % 60:02}"
-    return text if zone else f"{text} UTC"
+    return f"{year}-{month:02}-{day - _first_day(year, month) + 1:02}"
+
+
+def day_of_date(year: int, month: int, day: int) -> int:
+    """The number of days from 1970 to this date."""
+    return _first_day(year, month) + day - 1
+
+
+def local_day(zone: str, at_ms: int) -> tuple[int, int]:
+    """The local date in a stored zone as days since 1970, and the next wall milliseconds at which
+    that date can change. Raises ValueError."""
+    offset = offset_at(zone, at_ms)
+    day = (at_ms + offset.ms) // DAY_MS
+    return day, min(offset.until_ms, (day + 1) * DAY_MS - offset.ms)
 
 
 @lru_cache(maxsize=64)

@@ -53,6 +53,8 @@ _LOT_FIELDS: Final = (
     "admit",
     "admit_source",
     "admit_until",
+    "is_holiday",
+    "closed_to_visitors",
 )
 _GATE_FIELDS: Final = (
     "gate",
@@ -200,7 +202,9 @@ class Publisher:
         lot = self._ask("lot")
         gates = self._ask("gates")["items"]
         state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
-        shown = free_on_signs(lot["state"], lot["free"], lot.get("free_for_all"))
+        shown = free_on_signs(
+            lot["state"], lot["free"], lot["free_for_all"], lot["closed_to_visitors"]
+        )
         state[topics.free_on_signs] = str(shown)
         status = self._ask("status")
         state[topics.verdict] = _text(status | status["verdict"], ("state", "warning_codes"))

@@ -232,16 +232,18 @@ def _name(length_max: int) -> Text:
     return Text(0, length_max, lambda it, where: _label(it, length_max, f"{where} is not a name"))
 
 
-def parsed_text(parse: Callable[[str], str], example: str) -> Text:
+def parsed_text(
+    parse: Callable[[str], str], example: str, length_max: int = TEXT_LENGTH_MAX
+) -> Text:
     """A text that ``parse`` makes canonical, or refuses with a ValueError."""
 
     def check(value: object, where: str) -> str:
         try:
-            return parse(check_text(value, where, TEXT_LENGTH_MAX))
+            return parse(check_text(value, where, length_max))
         except ValueError as error:
             raise UsageError(reworded(str(error), f"{where}: {error}")) from None
 
-    return Text(0, TEXT_LENGTH_MAX, check, example)
+    return Text(0, length_max, check, example)
 
 
 def _access_name(value: object, where: str) -> str:

@@ -16,7 +16,7 @@ from functools import partial
 from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, TypeAlias, cast
 
-from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.events.terms import Terms
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
 from parkingd.core.lot.access import LANE as LANE
@@ -311,7 +311,7 @@ class SetRule(Attributed):
     current: int | str | None = None
     """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
-    terms: Terms = NO_TERMS
+    rows: tuple[Terms, ...] = ()
     """For ``admit``: the days and hours at which the value applies."""
 
 
@@ -337,9 +337,21 @@ class SetTimetable(Attributed):
 
     gate: int
     mode: str
-    terms: Terms | None
-    """The days, the hours and their zone; None removes them."""
+    rows: tuple[Terms, ...]
+    """The days, the hours and their zone; empty to remove them."""
     request: bytes | None
+    reason: str = ""
+
+
+@frozen
+class SetHolidays(Attributed):
+    """Replace the list of holidays."""
+
+    holidays: str
+    """The canonical text: see `Holidays.text`."""
+    request: bytes | None
+    current: str | None = None
+    """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
 
 
@@ -671,6 +683,7 @@ SetLot: TypeAlias = (
     | SetRule
     | SetMode
     | SetTimetable
+    | SetHolidays
     | NameGate
     | PulseGate
     | DismissDriver
@@ -1040,6 +1053,8 @@ VERBS: Final = {verb.name: verb for verb in (
          (_GATE, required("mode", Choice((registers.OPEN, registers.CLOSED)), "The mode"),
           *mode_arguments.WEEKLY_ARGUMENTS, _REASON, _REQUEST),
          changes=True, prepare=mode_arguments.prepare_timetable),
+    _setting("set_holidays", SetHolidays, "Set the dates on which no hours admit visitors",
+             mode_arguments.HOLIDAYS),
     Verb("pulse_gate", PulseGate, "Open the barrier of a gate once", "Change", _STAFF,
          (_GATE, _REASON, _REQUEST, *_WAITING), changes=True, needs_quorum=False),
     Verb("dismiss", DismissDriver, "Record that the denied driver has left the gate", "Change",

@@ -1,22 +1,33 @@
-"""The arguments that give a mode an end, or weekly hours."""
+"""The arguments that give a mode an end or weekly hours, and the holidays."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.events.terms import NO_TERMS, Terms, parse_hours
-from parkingd.core.lot.modes import NO_HOURS
+from parkingd.core.events.terms import ALL_DAY, Terms, parse_hours
+from parkingd.core.lot.holidays import EXAMPLE_HOLIDAYS, NO_HOLIDAYS, Holidays
+from parkingd.core.lot.weekly_hours import EXAMPLE_ROWS, NO_HOURS, names_days, parse_rows, rows_text
 from parkingd.errors import UsageError
-from parkingd.protocol.api.arguments import DAYS, TIME, ZONE, Argument, Number, parsed_text
+from parkingd.protocol.api.arguments import (
+    DAYS,
+    TIME,
+    ZONE,
+    Argument,
+    Number,
+    parsed_text,
+    required,
+)
 from parkingd.protocol.values.limits import HOLD_S_MAX
 
-_ALL_DAY: Final = "0-24"
+_LIST_LENGTH_MAX: Final = 1_000
+"""The longest text of rows or of dates."""
 
 
 def _hours(text: str) -> str:
-    """Like `parse_hours`, but an empty text differs from the whole day, and `NO_HOURS` is valid."""
-    word = text.strip().lower()
-    return word if word in ("", NO_HOURS) else parse_hours(text) or _ALL_DAY
+    """The canonical text of hours, of rows, or of `NO_HOURS`. An empty text stays empty."""
+    if (word := text.strip().lower()) in ("", NO_HOURS):
+        return word
+    return rows_text(parse_rows(text)) if names_days(text) else parse_hours(text) or ALL_DAY
 
 
 END_ARGUMENTS: Final = (
@@ -27,10 +38,16 @@ WEEKLY_ARGUMENTS: Final = (
     Argument("days", DAYS, "The weekdays on which it applies, such as mon-fri"),
     Argument(
         "hours",
-        parsed_text(_hours, "06:00-19:00"),
-        f"The hours at which it applies, such as 06:00-19:00; {NO_HOURS} removes days and hours",
+        parsed_text(_hours, "06:00-19:00", _LIST_LENGTH_MAX),
+        f"The hours at which it applies, such as 06:00-19:00, or days with their own hours, such"
+        f" as '{EXAMPLE_ROWS}'; {NO_HOURS} removes days and hours",
     ),
     Argument("zone", ZONE, "The time zone of days and hours; default: the lot's, or the node's"),
+)
+HOLIDAYS: Final = required(
+    "holidays",
+    parsed_text(lambda text: Holidays.parse(text).text, EXAMPLE_HOLIDAYS, _LIST_LENGTH_MAX),
+    f"Dates and ranges of dates, such as {EXAMPLE_HOLIDAYS}, or {NO_HOLIDAYS}",
 )
 
 
@@ -44,23 +61,28 @@ def prepare_hold(fields: dict[str, object]) -> dict[str, object]:
 def prepare_timetable(fields: dict[str, object]) -> dict[str, object]:
     """Combine the values of `WEEKLY_ARGUMENTS` for a gate. Raises UsageError."""
     if not (fields["days"] or fields["hours"]):
-        hint = f"give hours such as 6-19 or {_ALL_DAY}, or {NO_HOURS} to remove them"
+        hint = f"give hours such as 6-19 or 0-24, or {NO_HOURS} to remove them"
         raise UsageError("the hours of the timetable are missing", hint)
-    terms = _take_terms(fields)
-    return fields | {"terms": terms}
+    rows = _take_rows(fields)
+    return fields | {"rows": rows}
 
 
 def prepare_admission(fields: dict[str, object]) -> dict[str, object]:
     """Combine the values of `WEEKLY_ARGUMENTS` for admission. Raises UsageError."""
-    terms = _take_terms(fields)
-    return fields | {"terms": terms if terms is not None and terms.is_weekly else NO_TERMS}
+    rows = _take_rows(fields)
+    return fields | {"rows": rows if any(it.is_weekly for it in rows) else ()}
 
 
-def _take_terms(fields: dict[str, object]) -> Terms | None:
+def _take_rows(fields: dict[str, object]) -> tuple[Terms, ...]:
     days, hours, zone = (str(fields.pop(it.name) or "") for it in WEEKLY_ARGUMENTS)
-    if hours != NO_HOURS:
-        return Terms(days=days, hours=parse_hours(hours), zone=zone)
+    if not names_days(hours):
+        return (Terms(days=days, hours=parse_hours(hours), zone=zone),)
+    if hours == NO_HOURS:
+        if days:
+            hint = "to remove some days, give the remaining days with their hours"
+            raise UsageError(f"the hours {NO_HOURS!r} apply to all days", hint)
+        return ()
     if days:
-        hint = "to remove some days, give the remaining days with their hours"
-        raise UsageError(f"the hours {NO_HOURS!r} apply to all days", hint)
-    return None
+        hint = f"give all days with their hours, as in {EXAMPLE_ROWS!r}"
+        raise UsageError("the days are given twice: alone, and with the hours", hint)
+    return tuple(it._replace(zone=zone) for it in parse_rows(hours))

@@ -14,7 +14,7 @@ from typing import Annotated, Final, NamedTuple, TypeAlias
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow, LimitRow
 from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
-from parkingd.core.lot.timetables import Weekly
+from parkingd.core.lot.weekly_hours import Weekly
 from parkingd.core.time.ids import ReplicaId
 from parkingd.core.time.zones import zone_name
 from parkingd.protocol.api.json_forms import (
@@ -88,6 +88,15 @@ def weekly_hours(weekly: Weekly) -> WeeklyHours:
     """The stored hours as an answer has them."""
     terms = weekly.terms
     return WeeklyHours(weekly.value, terms.days, terms.hours, zone_name(terms.zone))
+
+
+class HolidayRow(NamedTuple):
+    """Consecutive holidays."""
+
+    first: str
+    """A date of the car park's time zone, such as ``2027-12-24``."""
+    last: str
+    """The last date, which is included."""
 
 
 class GateRow(NamedTuple):
@@ -185,6 +194,15 @@ class Lot:
     admit_until: WallMs | None = None
     """When it changes by the timetable."""
     admit_hours: WeeklyHours | None = None
+    """The first row of ``admit_timetable``."""
+    admit_timetable: tuple[WeeklyHours, ...] = ()
+    holidays: tuple[HolidayRow, ...] = ()
+    """The holidays that are not over."""
+    is_holiday: bool = False
+    closed_to_visitors: bool = False
+    """Whether the hours or a holiday keep visitors out at every entrance now."""
+    needs_version: str | None = None
+    """The oldest release that can use the settings of this lot; None if they exclude no release."""
     thresholds: Thresholds = DEFAULT_THRESHOLDS
     """The limits of *almost full* and *full*, in percent of the spaces."""
     kept: Annotated[tuple[tuple[str, int], ...], Form.OBJECT] = ()

@@ -2,7 +2,7 @@
 
 Format 1 lacks the journal. Formats 2 and 3 have the same tables, but versions 0.1.0 and 0.2.0,
 which would misread today's rows, refuse format 3. Every file gets that number when it is opened.
-Format 4 also has these tables. A file gets it only with a setting of a guarded level.
+Formats 4 and 5 also have these tables. A file gets them only with a setting of a guarded level.
 """
 
 from __future__ import annotations

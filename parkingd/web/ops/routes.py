@@ -156,8 +156,9 @@ class Routes:
         status, daemon = await self._backend.ask(ReadStatus(), Status), self._backend.daemon()
         if problems := [it.problem for it in ready_checks(daemon, status) if it.problem]:
             raise Unanswered(Failure(ErrorCode.NOT_READY, problems[0], "see /readyz?verbose"))
-        free = free_on_signs(lot.state, lot.free, lot.free_for_all)
-        body = {"free": free, "state": lot.state if free or lot.state == "closed" else "full"}
+        free = free_on_signs(lot.state, lot.free, lot.free_for_all, lot.closed_to_visitors)
+        is_closed = lot.state == "closed" or lot.closed_to_visitors
+        body = {"free": free, "state": "closed" if is_closed else lot.state if free else "full"}
         document = envelope("Sign", self._backend.node, daemon.now.wall_ms, body)
         return _json_response(document, HTTPStatus.OK)
 

@@ -96,7 +96,7 @@ class Timetables:
         """The commands after which no gate is closed."""
         options = self._workload.cluster.options
         for gate in range(1, options.gates + 1) if options.timetable_every_ms else ():
-            yield SetTimetable(gate, "closed", None, self._rng.randbytes(16))
+            yield SetTimetable(gate, "closed", (), self._rng.randbytes(16))
             yield SetMode(gate, "auto", self._rng.randbytes(16))
 
     def _act(self, every_ms: int) -> None:
@@ -112,9 +112,9 @@ class Timetables:
         mode = rng.choice(("open", "closed"))
         hours = hours_with_edge(rng, EPOCH_MS + cluster.time_ms + 60_000)
         weights: dict[Command, int] = {
-            SetTimetable(gate, mode, hours, request): 4,
-            SetTimetable(gate, mode, None, request): 1,
+            SetTimetable(gate, mode, (hours,), request): 4,
+            SetTimetable(gate, mode, (), request): 1,
             SetMode(gate, rng.choice((mode, "auto")), request, for_s=rng.randrange(1, 15)): 3,
-            SetRule("admit", rng.choice(("all", "known")), request, terms=hours): 2,
+            SetRule("admit", rng.choice(("all", "known")), request, rows=(hours,)): 2,
         }
         return rng.choices(list(weights), list(weights.values()))[0]

@@ -39,7 +39,12 @@ class Echo:
         return {
             "members": {"items": [{"name": "ann", "state": "alive"}]},
             "status": {"ready": True, "verdict": {}},
-            "lot": {"free": self._round[0], "state": "open"},
+            "lot": {
+                "free": self._round[0],
+                "state": "open",
+                "free_for_all": None,
+                "closed_to_visitors": False,
+            },
         }.get(verb, {"items": [], "next": ""})
 
 

@@ -39,9 +39,11 @@ WITHOUT_PATH = {
     "backup": "it writes a file on the machine of the node",
 }
 
-SETTING_VALUES = {name: 50 for name in SETTINGS if name != GATE_NAME} | {
-    rule.name: rule.default for rule in RULES.values()
-}
+SETTING_VALUES = (
+    {name: 50 for name in SETTINGS if name != GATE_NAME}
+    | {rule.name: rule.default for rule in RULES.values()}
+    | {"holidays": "none"}
+)
 
 
 @pytest.fixture

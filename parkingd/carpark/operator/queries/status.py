@@ -26,6 +26,7 @@ from parkingd.core.events.kinds import (
     Setting,
 )
 from parkingd.core.events.records import EXTRA_RAW, ORIGIN, PLATE, dot_of
+from parkingd.core.lot.guarded_levels import GUARDED_LEVELS
 from parkingd.core.lot.modes import ADMISSION
 from parkingd.core.lot.registers import CLOSED, OPEN, Thresholds
 from parkingd.core.lot.timetables import PERSON
@@ -37,7 +38,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.time.hybrid import COUNTER_BITS, from_ms, physical_ms
 from parkingd.core.time.ids import Now, ReplicaId
-from parkingd.core.time.zones import zone_name, zone_rule
+from parkingd.core.time.zones import date_text, zone_name, zone_rule
 from parkingd.protocol.api.commands import (
     ExportDevices,
     ReadGates,
@@ -55,6 +56,7 @@ from parkingd.protocol.api.outcomes import (
     GateList,
     GateRow,
     GoneRows,
+    HolidayRow,
     LogPage,
     Lot,
     Majority,
@@ -205,6 +207,16 @@ class StatusQueries:
             for version in sorted(set(nodes.values()))
         )
 
+    def _holidays(self, now: Now) -> tuple[tuple[HolidayRow, ...], bool]:
+        """The holidays that are not over, and whether today is one."""
+        calendar = self._shared.replica.state.metadata.modes.calendar
+        if not calendar.holidays.periods:
+            return (), False
+        today = calendar.day(self._shared.clock.site_time(now).ms)
+        periods = calendar.holidays.not_over(today).periods
+        rows = (HolidayRow(date_text(it.first), date_text(it.last)) for it in periods)
+        return tuple(rows), calendar.holidays.has(today)
+
     def lot(self, now: Now) -> Lot:
         """Spaces, cars and state. There must be a lot."""
         shared = self._shared
@@ -214,7 +226,9 @@ class StatusQueries:
         conflicts = tuple(sorted(stays.conflicts))
         groups = shared.replica.state.group_spaces(shared.clock.cluster_time_ms(now))
         time, admission = shared.site_time(now), record.modes.timetable(ADMISSION)
-        admit = admission.mode(time)
+        admit, admit_rows = admission.mode(time), tuple(map(weekly_hours, admission.weekly))
+        holidays, is_holiday = self._holidays(now)
+        needed = GUARDED_LEVELS.get(record.needed_level)
         word = record.state_word(inside, time)
         if groups.reserved:
             word = record.word_of(shared.replica.state.open_fullness(groups), time)
@@ -231,7 +245,12 @@ class StatusQueries:
             admit=admit.value,
             admit_source=admit.source,
             admit_until=admit.until_ms,
-            admit_hours=next(map(weekly_hours, admission.weekly), None),
+            admit_hours=admit_rows[0] if admit_rows else None,
+            admit_timetable=admit_rows,
+            holidays=holidays,
+            is_holiday=is_holiday,
+            closed_to_visitors=record.is_closed_to_visitors(time),
+            needs_version=needed and needed.version,
             conflicts=conflicts,
             warnings=self._read_warnings(),
             thresholds=record.thresholds,

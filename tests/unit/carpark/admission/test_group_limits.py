@@ -139,7 +139,7 @@ def test_the_limit_holds_while_an_unset_clock_excuses_the_hours_of_tickets():
     hours = Terms(hours=f"{hour:02}:00-{hour:02}:30", zone="UTC UTC0")
     for plate in (A, B):
         put(box, plate, hours, group="acme")
-    box.ask(SetRule("admit", "known", None, terms=hours), Change)
+    box.ask(SetRule("admit", "known", None, rows=(hours,)), Change)
     box.ask(SetLimit("acme", 1, None), Change)
     assert [enter(box, it).reason for it in (A, B)] == [OK, FULL]
 

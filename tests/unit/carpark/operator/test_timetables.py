@@ -8,7 +8,8 @@ import pytest
 
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.modes import ADMISSION, Modes
-from parkingd.core.lot.timetables import SiteTime, Timetable, Weekly
+from parkingd.core.lot.timetables import SiteTime, Timetable
+from parkingd.core.lot.weekly_hours import Weekly
 from parkingd.errors import UsageError
 from parkingd.protocol.api.facts import ClockSet
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -122,8 +123,8 @@ def test_a_retry_does_not_prolong_a_hold_and_a_past_end_is_refused():
 def test_a_condition_compares_with_the_mode_in_effect():
     _, (box,) = yard("a")
     assert do(box, "set_mode", gate=1, mode="closed", current="auto").code == "not_current"
-    (warning, _) = do(box, "set_mode", gate=1, mode="closed", current="open")["warnings"]
-    assert "does not follow its timetable" in warning
+    warnings = do(box, "set_mode", gate=1, mode="closed", current="open")["warnings"]
+    assert "does not follow its timetable" in " ".join(warnings)
     assert (
         "by its timetable the gate is now open" in do(box, "set_mode", gate=1, mode="auto")["what"]
     )

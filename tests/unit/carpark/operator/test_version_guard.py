@@ -4,17 +4,18 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.carpark.operator import group_settings
 from parkingd.core.events.kinds import Enter, Event, Exit, Setting
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
-from parkingd.core.lot.guarded_levels import GUARDED_LEVELS, LEVEL_OF_TIMETABLES, GuardedLevel
+from parkingd.core.lot.guarded_levels import LEVEL_OF_HOLIDAYS, LEVEL_OF_TIMETABLES
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN, level_key
 from parkingd.core.lot.registers import GUARD_REASON
+from parkingd.core.remarks import code_of
 from parkingd.protocol.api.commands import (
     Command,
     ReadLot,
     ReadSettings,
+    SetHolidays,
     SetLimit,
     SetMode,
     SetRule,
@@ -34,8 +35,14 @@ LIMIT = SetLimit("acme", 10, None)
 NEW = (
     LIMIT,
     SetMode(1, "open", None, for_s=60),
-    SetTimetable(1, "open", HOURS, None),
-    SetRule("admit", "all", None, terms=HOURS),
+    SetTimetable(1, "open", (HOURS,), None),
+    SetRule("admit", "all", None, rows=(HOURS,)),
+)
+ROWS = HOURS._replace(days="mon"), HOURS._replace(days="sat")
+OF_LEVEL_7 = (
+    SetHolidays("2099-12-24", None),
+    SetTimetable(1, "closed", ROWS, None),
+    SetRule("admit", "all", None, rows=ROWS),
 )
 
 
@@ -78,7 +85,11 @@ def test_a_new_setting_marks_every_node_invisibly(command: Command, mode: str) -
 
 def test_other_settings_and_removals_keep_the_way_back_open() -> None:
     (a,) = Stage().found("a")
-    removals = SetLimit("acme", None, None), SetTimetable(1, "open", None, None)
+    removals = (
+        SetLimit("acme", None, None),
+        SetTimetable(1, "open", (), None),
+        SetHolidays("none", None),
+    )
     for command in (*removals, SetMode(1, "open", None), SetRule("admit", "known", None)):
         a.ask(command, Change)
     a.stage.pass_ms(2_000)
@@ -125,25 +136,27 @@ def test_admission_that_version_0_6_0_has_restated_keeps_its_value_and_hours(mod
     assert len(b.lines("setting")) == 1
 
 
-def test_a_setting_of_this_level_can_use_the_guard(monkeypatch: pytest.MonkeyPatch) -> None:
-    """A limit stands in for such a setting."""
-    monkeypatch.setitem(GUARDED_LEVELS, LEVEL, GuardedLevel("9.9.9", database_format=99))
-    monkeypatch.setattr(group_settings, "LEVEL_OF_TIMETABLES", LEVEL)
+@pytest.mark.parametrize("command", OF_LEVEL_7, ids=lambda it: type(it).__name__)
+def test_holidays_and_rows_wait_for_the_upgrade_and_then_close_the_way_back(
+    command: Command,
+) -> None:
     a, b = Stage().found("a", "b")
     (member,) = a.node._shared.members.alive()
     member.level = LEVEL_MIN
-    a.ask(NEW[1], Change)
-    assert "needs version 9.9.9 on b" in a.ask(LIMIT, Failure).reason
-    assert _stored(a, "admission") == "local+level6"
+    assert a.ask(NEW[1], Change).warnings == ()
+    assert "needs version 0.7.0 on b" in a.ask(command, Failure).reason
+    assert (_stored(a, "admission"), _ask(a, ReadLot()).needs_version) == ("local+level6", "0.6.0")
 
     member.level = LEVEL
-    a.ask(LIMIT, Change)
+    assert a.ask(command, Change).warnings[0].code == "way_back_closed"
+    assert "way_back_closed" not in map(code_of, a.ask(command, Change).warnings)
     a.ask(NEW[2], Change)  # A setting of a lower level does not lower the guard.
     a.stage.pass_ms(2_000)
     for box in (a, b):
-        assert _stored(box, "admission") == f"local+level{LEVEL}"
-        assert _ask(box, ReadLot()).admission == "local"
-        assert max(it.needed_level for it in box.batches) == LEVEL
+        assert _stored(box, "admission") == "local+level7+level6"
+        lot = _ask(box, ReadLot())
+        assert (lot.admission, lot.needs_version) == ("local", "0.7.0")
+        assert max(it.needed_level for it in box.batches) == LEVEL_OF_HOLIDAYS
 
     assert not warns(a, WarningKind.MEMBER_NEEDS_UPGRADE)
     member.level = LEVEL_MIN

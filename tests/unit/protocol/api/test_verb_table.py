@@ -10,6 +10,7 @@ from parkingd.core.lot.registers import (
     ACTION,
     ADDRESS,
     HELD_KEYS,
+    HOLIDAYS,
     RULES,
     THRESHOLD_KEYS,
     TIME_ZONE,
@@ -77,7 +78,7 @@ def test_the_fields_of_a_verb_are_consistent(name: str) -> None:
 def test_every_setting_has_a_register_of_its_own() -> None:
     assert all(map(is_key, RULES))
     assert len(KNOWN_KEYS) == len(
-        (*FOUNDING_KEYS, *THRESHOLD_KEYS, *HELD_KEYS, *RULES, *HAND_COUNT_KEYS, ACTION)
+        (*FOUNDING_KEYS, *THRESHOLD_KEYS, *HELD_KEYS, *RULES, *HAND_COUNT_KEYS, ACTION, HOLIDAYS)
     )
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.timetables import SiteTime
-from parkingd.protocol.api.commands import SetMode, SetSpaces, SetTimetable
+from parkingd.protocol.api.commands import SetHolidays, SetMode, SetSpaces, SetTimetable
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
@@ -247,17 +247,20 @@ def test_a_spare_machine_brings_no_timetable_and_ends_no_hold():
     boxes = car_park(stage)
     set_hours(boxes[0], "closed", "0-24", gate=3)
     do(boxes[0], "set_mode", gate=4, mode="open", for_s=3_600)
+    do(boxes[0], "set_holidays", holidays="2099-12-24")
     before = [(it.mode, it.mode_until, it.timetable) for it in rows(boxes[0]).values()]
     tried = (
-        SetTimetable(1, "open", Terms(zone=BERLIN), None),
-        SetTimetable(3, "closed", None, None),
+        SetTimetable(1, "open", (Terms(zone=BERLIN),), None),
+        SetTimetable(3, "closed", (), None),
         SetMode(4, "closed", None, for_s=600),
+        SetHolidays("2099-01-01", None),
     )
     boxes.append(spare(stage, "spare", 90, *tried))
     connect(stage)
     stage.pass_ms(10_000)
     for box in boxes:
         assert [(it.mode, it.mode_until, it.timetable) for it in rows(box).values()] == before
+        assert do(box, "lot")["holidays"] == [{"first": "2099-12-24", "last": "2099-12-24"}]
     assert len({status(box).root for box in boxes}) == 1
 
 

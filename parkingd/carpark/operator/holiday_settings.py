@@ -1,0 +1,60 @@
+"""The command that sets the holidays."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from parkingd.carpark.operator.mode_settings import extended, write_timetable
+from parkingd.core.lot.holidays import DATES_MAX, NO_HOLIDAYS, Holidays
+from parkingd.core.lot.modes import ADMISSION, Modes
+from parkingd.core.lot.registers import HOLIDAYS, OPEN
+from parkingd.core.remarks import Coded
+from parkingd.core.time.ids import Now
+from parkingd.core.time.zones import date_text
+from parkingd.protocol.api.commands import SetHolidays
+from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
+from parkingd.protocol.context.node_context import NodeContext
+
+
+def set_holidays(shared: NodeContext, command: SetHolidays, now: Now) -> Change | Failure:
+    """Replace the holidays with the given periods that are not over."""
+    state = shared.replica.state
+    modes = state.metadata.modes
+    today = modes.calendar.day(shared.clock.site_time(now).ms)
+    given = Holidays.parse(command.holidays)
+    old, new = modes.calendar.holidays.not_over(today), given.not_over(today)
+    is_retry = command.request and state.stays.request_effect(command.request)
+    if not is_retry and (refusal := _refusal(given, new, today)):
+        return refusal
+    change = SettingChange(HOLIDAYS, old.text, new.text)
+    outcome = write_timetable(shared, command, (HOLIDAYS, new.stored), change, command.current, now)
+    if not new.periods:
+        return outcome
+    return extended(
+        outcome, "", *_warnings(modes, old.since(today).without(new), given.without(new))
+    )
+
+
+def _refusal(given: Holidays, new: Holidays, today: int) -> Failure | None:
+    if given.periods and not new.periods:
+        reason = Coded("all these dates have passed", "holidays_all_past")
+        hint = f"today is {date_text(today)}; `{NO_HOLIDAYS}` removes all holidays"
+        return Failure(ErrorCode.USAGE, reason, hint)
+    if new.date_count > DATES_MAX:
+        text = f"the list has {new.date_count} dates, and at most {DATES_MAX} are possible"
+        reason = Coded(text, "too_many_holidays", max=DATES_MAX)
+        return Failure(ErrorCode.USAGE, reason, "a range counts as two; add the last ones later")
+    return None
+
+
+def _warnings(modes: Modes, removed: Holidays, past: Holidays) -> Iterator[str]:
+    if removed.periods:
+        text = f"the new list replaces the old one, so these are no longer holidays: {removed.text}"
+        yield Coded(text, "holidays_removed", dates=removed.text)
+    if past.periods:
+        text = f"these dates have passed, and are omitted: {past.text}"
+        yield Coded(text, "holidays_past", dates=past.text)
+    has_open_hours = any(modes.timetable(it).rows_of(OPEN) for it in modes.timed)
+    if not has_open_hours and ADMISSION not in modes.timed:
+        text = "holidays have no effect until admission has hours, or a gate has open hours"
+        yield Coded(text, "holidays_unused")
