@@ -33,6 +33,7 @@ from parkingd.carpark.notifications.timing import LASTED_MS, QUIET_MS, RESTART_M
 from parkingd.carpark.notifications.waiting_drivers import WaitingDriver, WaitingDrivers
 from parkingd.carpark.notifications.warning_reports import WarningReport
 from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level, Notify
 from parkingd.protocol.api.facts import Notified
@@ -251,8 +252,7 @@ class Notifier:
         lanes_work = self._do_lanes_work(channel, site)
         message = None
         if news.entries:
-            active = self._incidents.active.values()
-            serious = [it for it in active if it.is_critical or it.code in _LANE_FAULTS]
+            serious = self._serious(news, now)
             message = messages.about_warnings(news, serious, zone, lanes_work=lanes_work)
             if not self._power_cut.is_unreported(channel):
                 return _Order(channel, message, news.entries)
@@ -260,6 +260,15 @@ class Notifier:
         nodes = sorted(channel.reports)
         message = messages.about_power_cut(nodes, started_ms, zone, message, lanes_work=lanes_work)
         return _Order(channel, message, news.entries, has_power_cut=True)
+
+    def _serious(self, news: News, now: Now) -> list[WarningReport]:
+        """The active warnings that this news must not hide. A lane whose gate is held open works
+        again without a repair, so then every warning counts."""
+        shared, active = self._shared, self._incidents.active.values()
+        is_lane_back = any(it.code == WarningKind.LANE_DOWN.code for it in news.repaired.values())
+        if is_lane_back and shared.replica.state.metadata.gates_in(OPEN, shared.site_time(now)):
+            return list(active)
+        return [it for it in active if it.is_critical or it.code in _LANE_FAULTS]
 
     def _is_power_cut_due(self, channel: Channel, site: Assessment, now: Now) -> bool:
         """Whether to report a power cut although no warning is due. The message waits until all

@@ -102,6 +102,19 @@ def test_a_camera_that_dies_while_all_nodes_are_stopped_is_missed() -> None:
     assert park.titles == ["No car gets through gate 4: no plate arrives from its camera"]
 
 
+def test_a_dead_camera_stops_no_car_while_its_gate_is_held_open() -> None:
+    park = CarPark()
+    park.fail("camera")
+    park.wait(320)
+    park.do("set_mode", gate=1, mode="open", for_s=130)
+    park.wait(120)
+    assert {"camera_silent", "lane_down"} & park.codes == {"camera_silent"}
+    assert park.titles[1:] == ["resolved: gate 1 works again"]
+    assert "Not repaired yet: Camera gate-1 has stopped" in park.text
+    park.wait(20)
+    assert "lane_down" in park.codes
+
+
 def test_a_camera_that_goes_on_without_heartbeats_is_no_longer_missed() -> None:
     park = CarPark()
     park.has_heartbeats = False
