@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import sys
 from datetime import UTC, datetime, timedelta
@@ -10,6 +11,7 @@ import pytest
 
 import parkingd
 from tests.support.harness import ctl_plain
+from tests.support.http import fetch
 from tests.support.polling import until
 
 pytestmark = pytest.mark.slow
@@ -51,6 +53,40 @@ def test_each_screen_says_why_and_until_when_in_the_zone_of_the_car_park(cluster
         assert (first.timetable, second.mode, second.mode_next) == ((), "open", "auto")
 
 
+def test_the_screens_show_rows_holidays_and_limits_and_offer_visitors_no_space(cluster):
+    node = cluster.start("ann", "--ops", 0)
+    node.read("set", "time-zone", "UTC")
+    node.read("set", "limit", 10, "--group", "acme")
+    node.read("set", "admit", "all", "--hours", "mon-fri 7-19; sat 9-14")
+    dates = f"{datetime.now(UTC):%F}..{datetime.now(UTC) + timedelta(days=9):%F},2099-04-14"
+    node.read("set", "holidays", dates)
+    hours = "all mon-fri 07:00-19:00; sat 09:00-14:00 (UTC)"
+    for words, texts in {
+        "settings -o table": (f"admit-hours {hours}", f"holidays {dates}"),
+        "lot -o table": (hours, f"holidays {dates} (today is a holiday)"),
+        "log": (hours.removeprefix("all "), f"old none, new {dates}"),
+        "top --once": ("closed to visitors", "holiday; admits known", "limit acme: 0 of 10"),
+    }.items():
+        shown = screen(node, *words.split())
+        assert all(it in shown for it in texts), shown
+    sign = json.loads(fetch(node.address("ops"), "/v1/sign").text)
+    assert (sign["free"], sign["state"]) == (0, "closed")
+    with parkingd.connect(control=f"ipc://{node.control}") as park:
+        assert park.lot().holidays[1].last == "2099-04-14"
+        park.set("holidays", "none")
+        assert (park.lot().holidays, len(park.lot().admit_timetable)) == ((), 2)
+
+
+def test_a_repeated_flag_keeps_its_last_value_and_names_the_others(cluster):
+    node = cluster.start("ann")
+    flags = "--days", "mon-fri", "--hours", "7-19", "--days", "sat", "--hours", "9-14"
+    for words, hint in (("gate open 1", "sat 9-14'"), ("list add AB1", "a ticket has one pair")):
+        done = ctl_plain("--control", f"ipc://{node.control}", *words.split(), *flags)
+        assert (done.status, "sat 09:00-14:00" in done.out) == (0, True)
+        assert "ignored: --days mon-fri --hours 7-19" in " ".join(done.err.split())
+        assert hint in done.err
+
+
 @pytest.mark.parametrize(
     "words",
     [
@@ -63,6 +99,7 @@ def test_each_screen_says_why_and_until_when_in_the_zone_of_the_car_park(cluster
         "gate auto 1 --hours 6-19",
         "gate pulse 1 --for 3h",
         "set policy strict --hours 6-19",
+        "set holidays 2099-12-24 2099-12-25",
     ],
 )
 def test_a_flag_that_would_have_no_effect_is_refused(words):

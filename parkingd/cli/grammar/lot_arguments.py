@@ -183,6 +183,9 @@ def check_set(_: str, given: argparse.Namespace) -> None:
         )
     has_name = given.gate_name is not None
     needs_name = given.what == GATE_NAME
+    if has_name and given.what == HOLIDAYS:
+        example = f"{PROGRAM} set {HOLIDAYS} {EXAMPLE_HOLIDAYS}"
+        raise UsageError("the holidays are one value, with commas between the dates", example)
     if has_name != needs_name:
         raise UsageError(
             "gate-name takes a gate number and a name; other settings take one value",

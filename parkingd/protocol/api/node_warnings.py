@@ -358,7 +358,7 @@ class WarningKind(Enum):
         "either admit no car or decide alone, as in a partition.",
         "That node is upgraded, or has been stopped for 15 s.")
     MEMBER_NEEDS_UPGRADE = (_QUIET, "versions",
-        "{name} serves no gate, because its version {version} knows no timetables or limits",
+        "{name} serves no gate, because its version {version} is too old for the settings",
         "Upgrade that node. Until then it admits no car by itself.",
         "That node is upgraded, or stops.")
     UNKNOWN_EVENTS = (_QUIET, "versions",

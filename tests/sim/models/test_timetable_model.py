@@ -1,6 +1,8 @@
-"""The model of the gate, while people set modes and hours, and days pass across a clock change."""
+"""The model of the gate, while people set modes, hours and holidays across a clock change."""
 
 from __future__ import annotations
+
+from datetime import timedelta
 
 import pytest
 
@@ -8,7 +10,7 @@ from parkingd.carpark.lanes.pulses import HOLD_MS
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.api.effects import Pulse
 from tests.sim.models.gate_reference import REASONS, SITES, STEPS, Entrance
-from tests.sim.models.timetable_reference import STEP_MS, Hours, Rules, wall_ms
+from tests.sim.models.timetable_reference import STEP_MS, Rows, Rules, wall_ms
 from tests.support.nights import switch_on
 from tests.unit.carpark.lanes.site import IN, message
 
@@ -26,8 +28,8 @@ class TimedEntrance(Entrance):
 
     def __init__(self, seed, settings):
         super().__init__(seed, settings)
-        self.rules, self.changes, self.held_ms = Rules(), [], 0
         eve, self.zone = self.rng.choice(EVES)
+        self.rules, self.changes, self.held_ms = Rules(self.zone), [], 0
         self.leap_to(wall_ms(eve, self.zone))
         for box in self.site.boxes:
             box.on_order = self.switch
@@ -78,7 +80,7 @@ class TimedEntrance(Entrance):
         self.order("set_mode", gate=1, mode=mode, until=end_ms and rfc3339(end_ms))
 
     def give_hours(self):
-        mode, hours = self.rng.choice(("open", "closed")), Hours.drawn(self.rng, self.zone)
+        mode, hours = self.rng.choice(("open", "closed")), Rows.drawn(self.rng, self.zone)
         self.rules.hours[mode] = hours
         self.order("set_timetable", gate=1, mode=mode, **hours.words)
 
@@ -90,8 +92,15 @@ class TimedEntrance(Entrance):
     def admit(self):
         rules = self.rules
         rules.admit = self.rng.choice(("all", "known"))
-        rules.admit_hours = hours = self.rng.choice((None, *[Hours.drawn(self.rng, self.zone)] * 2))
+        rules.admit_hours = hours = self.rng.choice((None, *[Rows.drawn(self.rng, self.zone)] * 2))
         self.order("set_admit", admit=rules.admit, **(hours.words if hours else {}))
+
+    def give_holidays(self):
+        today = self.rules.date(self.now_ms)
+        ahead = self.rng.choice(((), (0,), (1,), (0, 1, 3), range(1, 20)))
+        self.rules.holidays = days = frozenset(today + timedelta(days=it) for it in ahead)
+        self.order("set_time_zone", time_zone=self.zone)
+        self.order("set_holidays", holidays=",".join(map(str, sorted(days))) or "none")
 
     def wait(self):
         if self.waiting:
@@ -121,6 +130,7 @@ class TimedEntrance(Entrance):
             assert gate["mode_until"] == (end_ms and rfc3339(end_ms))
             assert gate["mode_next"] == (end_ms and rules.mode(end_ms))
             assert lot["admit"] == rules.admits(now_ms)
+            assert lot["is_holiday"] == rules.is_holiday(now_ms)
             assert lot["admit_until"] == (admit_end_ms and rfc3339(admit_end_ms))
             settings = {it["key"]: it["value"] for it in desk.http("settings")["items"]}
             assert (settings.get("gate-1", "auto"), settings["admit"]) == (
@@ -133,7 +143,14 @@ class TimedEntrance(Entrance):
 
 
 def play(seed, site):
-    steps = {"wait": 8, "hold": 2, "give_hours": 4, "remove_hours": 1, "admit": 2}
+    steps = {
+        "wait": 8,
+        "hold": 2,
+        "give_hours": 4,
+        "remove_hours": 1,
+        "admit": 2,
+        "give_holidays": 2,
+    }
     TimedEntrance(seed, SITES[site]).play(STEPS | steps)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from datetime import datetime
+from datetime import date, datetime
 from zoneinfo import ZoneInfo
 
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
@@ -41,13 +41,41 @@ class Hours:
         return any((of_week - day * 48 - self.first) % (7 * 48) < self.length for day in self.days)
 
 
+@dataclass(frozen=True)
+class Rows:
+    rows: tuple[Hours, ...]
+
+    @classmethod
+    def drawn(cls, rng, zone):
+        return cls(tuple(Hours.drawn(rng, zone) for _ in range(rng.choice((1, 1, 2, 4)))))
+
+    @property
+    def words(self):
+        words = [it.words for it in self.rows]
+        if len(words) == 1:
+            return words[0]
+        hours = "; ".join(f"{it['days']} {it['hours']}" for it in words)
+        return {"hours": hours, "zone": words[0]["zone"]}
+
+    def contain(self, at_ms):
+        return any(it.contain(at_ms) for it in self.rows)
+
+
 @dataclass
 class Rules:
+    zone: str
     hold: str | None = None
     hold_end_ms: int | None = None
-    hours: dict[str, Hours] = field(default_factory=dict)
+    hours: dict[str, Rows] = field(default_factory=dict)
     admit: str = "known"
-    admit_hours: Hours | None = None
+    admit_hours: Rows | None = None
+    holidays: frozenset[date] = frozenset()
+
+    def date(self, at_ms):
+        return datetime.fromtimestamp(at_ms // 1_000, ZoneInfo(self.zone)).date()
+
+    def is_holiday(self, at_ms):
+        return self.date(at_ms) in self.holidays
 
     def is_held(self, at_ms):
         return self.hold is not None and (self.hold_end_ms is None or at_ms < self.hold_end_ms)
@@ -56,9 +84,13 @@ class Rules:
         if self.is_held(at_ms):
             return self.hold
         applying = [mode for mode, hours in self.hours.items() if hours.contain(at_ms)]
-        return "closed" if "closed" in applying else "open" if applying else "auto"
+        if "closed" in applying:
+            return "closed"
+        return "open" if applying and not self.is_holiday(at_ms) else "auto"
 
     def admits(self, at_ms):
+        if self.admit_hours is not None and self.is_holiday(at_ms):
+            return "known"
         if self.admit_hours is None or self.admit_hours.contain(at_ms):
             return self.admit
         return {"all": "known", "known": "all"}[self.admit]
@@ -77,4 +109,4 @@ class Rules:
                 yield at_ms, value_at(at_ms - 1), value_at(at_ms)
 
     def next_change_ms(self, value_at, at_ms):
-        return next(self.changes(value_at, at_ms, at_ms + 16 * 48 * STEP_MS), [None])[0]
+        return next(self.changes(value_at, at_ms, at_ms + 40 * 48 * STEP_MS), [None])[0]

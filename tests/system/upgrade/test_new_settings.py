@@ -1,4 +1,4 @@
-"""Timetables, modes with an end and limits with the real version 0.5.0, which knows none."""
+"""Guarded settings with the real releases that do not know them."""
 
 from __future__ import annotations
 
@@ -21,6 +21,11 @@ SETTINGS = (
     ("gate", "close", 2, "--for", "3h"),
     ("set", "limit", 10, "--group", "acme"),
     ("set", "admit", "known", "--hours", "19-7"),
+)
+HOLIDAYS_AND_ROWS = (
+    ("set", "holidays", "2099-12-24"),
+    ("gate", "close", 1, "--hours", "mon-fri 0-24; sat,sun 0-24"),
+    ("set", "admit", "all", "--hours", "mon-fri 7-19; sat 9-14"),
 )
 DEVICES = """
 [gates.1]
@@ -118,4 +123,41 @@ def test_a_member_that_joins_through_version_0_6_0_opens_for_no_car_at_a_closed_
         gary.stop()
         joe.stop()
         assert old.ctl("enter", "GH4", 1).status != 0
+        assert pulses == []
+
+
+@pytest.mark.parametrize("release", ["0.6.0"], indirect=True)
+def test_holidays_and_rows_wait_for_version_0_6_0_and_then_keep_it_out(
+    cluster: Cluster, release: Release, tmp_path: Path
+) -> None:
+    pulses: list[Received] = []
+    diane = cluster.start("diane", command=release.daemon)
+    gary = cluster.start("gary")
+    gary.wait_for("members=2", "ready")
+    for words in HOLIDAYS_AND_ROWS:
+        error = gary.ctl(*words).error
+        assert (error["code"], "0.7.0 on diane:" in error["reason"]) == ("old_member", True)
+    gary.read("gate", "close", 2, "--hours", "mon-fri 1-2")  # Version 0.6.0 knows one row.
+    until(lambda: _setting(diane, "closed-hours-2"), "diane has the row")
+    diane.stop()
+    diane = cluster.start("diane")
+    gary.wait_for("members=2", "synced")
+    warnings = [" ".join(gary.read(*words)["warnings"]) for words in HOLIDAYS_AND_ROWS]
+    assert ["version 0.6.0" in it for it in warnings] == [True, False, False]
+    until(lambda: _setting(diane, "admit-hours"), "diane has the settings")
+    diane.stop()
+    assert "(format 5)" in cluster.fail_to_start("diane", command=release.daemon).err
+
+    with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+        (file := tmp_path / "devices.toml").write_text(DEVICES.format(port=relay.port))
+        gary.read("devices", "apply", file)
+        headers = json_headers(gary.read("token", "add", "north", "lane")["token"])
+        late = cluster.start("joe", "--api", 0, command=release.daemon)
+        until(lambda: "member_needs_upgrade" in gary.read("status")["warning_codes"], "gary warns")
+        late.wait_for("synced")
+        assert "unknown_admission_mode" in late.read("status")["warning_codes"]
+        for path, message in (("gates/1/plates", {"plate": "EF3"}), ("cameras/loop", {})):
+            assert '"denied"' in fetch(late.address("api"), f"/v1/{path}", message, headers).text
+        served_once([gary], GATES)
+        assert _setting(gary, "admission") == "local"
         assert pulses == []

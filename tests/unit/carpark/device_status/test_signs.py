@@ -12,7 +12,7 @@ from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box, Stage
 from tests.support.spare_machines import connect, spare
-from tests.support.timetables import MONDAY, leap, set_hours
+from tests.support.timetables import BERLIN, MONDAY, do, leap, set_hours
 from tests.unit.carpark.device_status.settings import apply
 
 FILE = """
@@ -153,3 +153,22 @@ def test_a_sign_shows_no_space_in_the_closed_hours():
     leap(box, MONDAY + "21:59:43")
     assert {free for _, free in street.writes("street", 11_000)} == {2}
     assert street.writes("street", 3_000)[-1][1] == 0
+
+
+@pytest.mark.slow
+def test_a_sign_shows_no_space_while_the_hours_or_a_holiday_keep_visitors_out():
+    street = Street()
+    box = street.boxes[0]
+
+    def shown_after(verb, **args):
+        assert do(box, verb, **args)["kind"] == "Change"
+        return street.writes("street", RENEW_MS + 1_000)[-1][1]
+
+    leap(box, MONDAY + "12:00")
+    assert shown_after("set_admit", admit="known") == 2  # The sign is for the known plates.
+    assert shown_after("set_timetable", gate=1, mode="open", hours="7-9", zone=BERLIN) == 0
+    assert shown_after("set_timetable", gate=1, mode="open", hours="none") == 2
+    assert shown_after("set_admit", admit="all", hours="13-19", zone=BERLIN) == 0
+    assert shown_after("set_admit", admit="all", hours="7-19", zone=BERLIN) == 2
+    assert shown_after("set_holidays", holidays=MONDAY[:10]) == 0
+    assert shown_after("set_mode", gate=2, mode="open", for_s=3_600) == 2
