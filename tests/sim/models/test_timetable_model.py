@@ -96,10 +96,10 @@ class TimedEntrance(Entrance):
         self.order("set_admit", admit=rules.admit, **(hours.words if hours else {}))
 
     def give_holidays(self):
+        self.order("set_time_zone", time_zone=self.zone)
         today = self.rules.date(self.now_ms)
         ahead = self.rng.choice(((), (0,), (1,), (0, 1, 3), range(1, 20)))
         self.rules.holidays = days = frozenset(today + timedelta(days=it) for it in ahead)
-        self.order("set_time_zone", time_zone=self.zone)
         self.order("set_holidays", holidays=",".join(map(str, sorted(days))) or "none")
 
     def wait(self):
