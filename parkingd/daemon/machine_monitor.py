@@ -37,7 +37,7 @@ from parkingd.protocol.members import GONE
 from parkingd.protocol.wire.messages import Address
 from parkingd.storage.backup.daily_backups import DailyBackups, Turn
 from parkingd.storage.disk.files import SPARE_BYTES
-from parkingd.system.clock import is_clock_set, read_now
+from parkingd.system.clock import is_synchronized, read_now
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.rundir import ControlLock
 from parkingd.system.service import replaced_python
@@ -79,9 +79,9 @@ class MachineMonitor:
 
     async def watch(self, node: Node, tokens: Tokens | None, api: Address | None) -> None:
         """Run the checks until the task is cancelled."""
-        awaits_clock = node.settings.is_clock_set is False
+        awaits_clock = not node.settings.is_clock_set
         while True:
-            if awaits_clock and is_clock_set() is not False:
+            if awaits_clock and is_synchronized():
                 awaits_clock = False
                 self._observe(ClockSet())
             self._check_cameras(node, tokens)

@@ -902,6 +902,7 @@ class Node:
         self._gate_admission.query_owners(now)
 
     def _housekeep(self, now: Now) -> None:
+        self._shared.clock.tick(now)
         if not self._snapshots.is_joining:
             self._shared.journal.recount(now)
             self._restamping.tick(now)

@@ -14,9 +14,14 @@ _CLOCK: Final = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
 """A clock that keeps running while the machine is suspended, if the system has one. A node that was
 suspended must notice that its gates may have been reassigned."""
 
+_HARDWARE_ERROR_S_MAX: Final = 10
+"""How far a hardware clock may be from the wall clock that it has just set."""
 
-_LOCAL_OFFSET_S_MAX: Final = 86_400
-"""A hardware clock may keep local time. One that has lost its power is years behind."""
+_DRIFT_MAX: Final = 100e-6
+"""How fast the two may drift apart afterwards: each crystal is within 50 ppm."""
+
+_TIMESYNCD: Final = "run/systemd/timesync"
+"""This directory exists while systemd-timesyncd runs."""
 
 _BOOT_ID: Final = Path("/proc/sys/kernel/random/boot_id")
 
@@ -39,19 +44,34 @@ def boot_id() -> str:
         return ""
 
 
+def is_synchronized(root: Path = Path("/")) -> bool:
+    """Whether systemd-timesyncd runs and has reached a time server. The kernel's own flag is not
+    used, because the sandbox of the service forbids ``adjtimex``."""
+    return os.path.exists(root / _TIMESYNCD / "synchronized")
+
+
 def is_clock_set(root: Path = Path("/")) -> bool | None:
     """Whether systemd-timesyncd has set the wall clock. None if that service does not run, or if
-    the time comes from a hardware clock. The kernel's own flag is not used, because the sandbox of
-    the service forbids ``adjtimex``."""
-    state = root / "run/systemd/timesync"
-    if not os.path.isdir(state):
-        return None
-    if os.path.exists(state / "synchronized"):
+    the time comes from a hardware clock."""
+    if is_synchronized(root):
         return True
+    if not os.path.isdir(root / _TIMESYNCD) or _has_hardware_time(root):
+        return None
+    return False
+
+
+def _has_hardware_time(root: Path) -> bool:
+    """Whether the wall clock shows the time of a hardware clock, which keeps UTC or local time.
+
+    The attribute ``hctosys`` does not tell: it stays 1 when the time service overrides a clock that
+    has lost the time, and 0 when ``hwclock`` sets the wall clock.
+    """
+    error_s_max = _HARDWARE_ERROR_S_MAX + _DRIFT_MAX * boot_ms() / 1_000
     for hardware in root.glob("sys/class/rtc/*/since_epoch"):
         with suppress(OSError, ValueError):
-            if abs(int(hardware.read_text("ascii")) - time.time()) < _LOCAL_OFFSET_S_MAX:
-                return None
+            ahead_s = int(hardware.read_text("ascii")) - time.time()
+            if min(abs(ahead_s), abs(ahead_s - time.localtime().tm_gmtoff)) <= error_s_max:
+                return True
     return False
 
 

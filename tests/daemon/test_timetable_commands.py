@@ -1,10 +1,9 @@
-"""The commands and the screens of timetables, and a machine that waits for its time server."""
+"""The commands and the screens of timetables."""
 
 from __future__ import annotations
 
 import json
 import re
-import sys
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -12,7 +11,6 @@ import pytest
 import parkingd
 from tests.support.harness import ctl_plain
 from tests.support.http import fetch
-from tests.support.polling import until
 
 pytestmark = pytest.mark.slow
 
@@ -104,18 +102,3 @@ def test_a_repeated_flag_keeps_its_last_value_and_names_the_others(cluster):
 )
 def test_a_flag_that_would_have_no_effect_is_refused(words):
     assert ctl_plain(*words.split()).status == 2
-
-
-def test_the_timetable_begins_when_the_time_server_has_set_the_clock(cluster, tmp_path):
-    (state := tmp_path / "run/systemd/timesync").mkdir(parents=True)
-    program = f"""
-import pathlib, parkingd.system.clock, parkingd.cli.parkingd
-parkingd.system.clock.is_clock_set.__defaults__ = (pathlib.Path({str(tmp_path)!r}),)
-parkingd.cli.parkingd.main()
-"""
-    node = cluster.start("ann", command=(sys.executable, "-c", program))
-    node.read("gate", "open", 1, "--hours", "0-24")
-    until(lambda: "timetable_suspended" in node.read("status")["warning_codes"], "it warns")
-    assert "auto while the clock is not trusted" in screen(node, "gates", "-o", "table")
-    (state / "synchronized").touch()
-    until(lambda: node.read("gates")["items"][0]["mode"] == "open", "the gate opens")

@@ -139,7 +139,7 @@ class MachineWarnings:
 
 
 class ClockSet(NamedTuple):
-    """The clock has been set since the start: see `NodeSettings.is_clock_set`."""
+    """A time server has set the clock since the start: see `NodeSettings.is_clock_set`."""
 
 
 class MachineNotice(NamedTuple):

@@ -55,8 +55,8 @@ class NodeSettings:
     """The boot id of the machine, whose monotonic clock restarts at each boot. Empty: unknown."""
 
     is_clock_set: bool | None = None
-    """True: a time server has set the clock. False: none has since the boot, and the clock has no
-    battery. None: the system does not say."""
+    """What the system says at the start. True: a time server has set the clock. False: none has,
+    and no hardware clock has its time. None: it does not say. See also `ClockEvidence`."""
 
     heartbeat_ms: int = 250
     """The interval between two heartbeats. If halved, the idle traffic doubles. If doubled, silence

@@ -19,6 +19,7 @@ from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.settings import DAY_MS, NodeSettings
+from parkingd.protocol.clock.evidence import ClockEvidence
 from parkingd.protocol.clock.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.selection import EARLIEST_MS, Clock, select_clock
 from parkingd.protocol.members import Members
@@ -52,6 +53,7 @@ class ClusterClock:
         settings: NodeSettings,
         members: Members,
         trusted: TimeLowerBound,
+        evidence: ClockEvidence,
         recorded_ms: int,
         recorded_at_ms: int | None = None,
     ) -> None:
@@ -73,7 +75,7 @@ class ClusterClock:
         """The last offset selected while a member was alive, and the local offset at that time."""
         self.is_agreed = False
         """Whether at least one live member agrees with the cluster time."""
-        self._is_own_set = settings.is_clock_set
+        self._evidence = evidence
         self._vouched_ms: int | None = None
         """The last offset of the cluster time that was the offset of a clock which is set."""
         self._offset_ms = 0
@@ -173,8 +175,8 @@ class ClusterClock:
         """Whether the local clock has lost the time. Unless the system knows that, the evidence is
         that by this clock the machine booted before the latest time on its disk. That counts only
         for `STEADY_MS`, because the time on disk may be the wrong one."""
-        if self._is_own_set is not None:
-            return not self._is_own_set
+        if self._evidence.is_set is not None:
+            return not self._evidence.is_set
         assert self._recorded_at_ms is not None
         behind_ms = self._recorded_ms + now.mono_ms - self._recorded_at_ms - now.wall_ms
         is_recent = now.mono_ms - self._recorded_at_ms < STEADY_MS
@@ -184,7 +186,12 @@ class ClusterClock:
         """Note that the local clock has been set. It outweighs a time that no set clock gave."""
         if not self.site_time(now).is_trusted:
             self._agreed_ms = self._chosen_ms = None
-        self._is_own_set = True
+        self._evidence.note_set(now)
+
+    def tick(self, now: Now) -> None:
+        """Notice that the local clock has been set by hand. Call this once a second."""
+        if self._evidence.detect_step(now):
+            self.note_own_set(now)
 
     def is_time_unknown(self, now: Now) -> bool:
         """Whether the node knows only that the time is later than the latest time on disk."""

@@ -16,6 +16,7 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.settings import ADMISSION_MODES, STRONG, NodeSettings
 from parkingd.protocol.clock.cluster_clock import ClusterClock
+from parkingd.protocol.clock.evidence import ClockEvidence
 from parkingd.protocol.clock.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.offsets import ClockOffsets
 from parkingd.protocol.context.delivery_paths import DeliveryPaths
@@ -51,7 +52,8 @@ class NodeContext:
         self.clock_offsets = ClockOffsets(replica, settings.boot)
         recorded_ms, began_ms = self.clock_offsets.recorded_ms, self.clock_offsets.began_ms
         trusted = TimeLowerBound(replica, recorded_ms)
-        self.clock = ClusterClock(settings, self.members, trusted, recorded_ms, began_ms)
+        evidence = ClockEvidence(replica, settings)
+        self.clock = ClusterClock(settings, self.members, trusted, evidence, recorded_ms, began_ms)
         self.outbox = Outbox()
         self.is_merge_settling = False
         """Two lots are merging, so the cars of one may be compared with the spaces of the other.

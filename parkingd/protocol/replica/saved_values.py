@@ -50,6 +50,8 @@ META_TIME_LOWER_BOUND = "trusted_time"
 META_CLOCK_OFFSETS = "dating"
 """The clock offsets under which events were recorded, saved with them: see
 `clock.offsets`."""
+META_CLOCK_EVIDENCE = "clock_evidence"
+"""Whether the wall clock has been set since the boot: see `clock.evidence`."""
 META_INTENDED_TIMES = "intended_times"
 """The newest `INTENDED_TIMES_MAX` entries of `Replica.intended_times_ms`."""
 META_POSTPONED = "postponed"
@@ -85,6 +87,7 @@ BATCH_STARTING_KEYS = (
     META_CLEAN_STOP,
     META_RUNNING,
     META_POWER_CUTS,
+    META_CLOCK_EVIDENCE,
 )
 OPAQUE_KEYS = (
     *BATCH_STARTING_KEYS,

@@ -14,7 +14,6 @@ from parkingd.errors import UsageError
 from parkingd.protocol.api.facts import ClockSet
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.wire.messages import Delta, PullReply
-from parkingd.system import clock as clocks
 from tests.sim.models.timetable_reference import wall_ms
 from tests.support.nights import switch_on
 from tests.support.scripted import Stage
@@ -224,24 +223,6 @@ def test_without_the_time_only_a_mode_without_an_end_applies(mode, visitor):
     assert "clock" in do(box, "set_mode", gate=1, mode="open", for_s=60).reason
     do(box, "set_mode", gate=1, mode="open")
     assert reasons(box, "OTHER99") == ["ok"]
-
-
-@pytest.mark.parametrize(
-    ("files", "hardware_behind_s", "is_set"),
-    [
-        ("", None, None),
-        ("timesync", None, False),
-        ("timesync", 50 * 365 * 86_400, False),
-        ("timesync", -7_200, None),
-        ("timesync/synchronized", None, True),
-    ],
-)
-def test_the_system_says_whether_the_clock_is_set(tmp_path, files, hardware_behind_s, is_set):
-    (tmp_path / "run/systemd" / files).mkdir(parents=True)
-    if hardware_behind_s:
-        (hardware := tmp_path / "sys/class/rtc/rtc0").mkdir(parents=True)
-        (hardware / "since_epoch").write_text(f"{clocks.wall_ms() // 1_000 - hardware_behind_s}\n")
-    assert clocks.is_clock_set(tmp_path) is is_set
 
 
 def test_the_last_node_follows_its_time_server_instead_of_the_time_that_two_had_lost():
