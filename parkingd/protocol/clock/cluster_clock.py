@@ -22,7 +22,7 @@ from parkingd.protocol.api.settings import DAY_MS, NodeSettings
 from parkingd.protocol.clock.evidence import ClockEvidence
 from parkingd.protocol.clock.lower_bound import TimeLowerBound
 from parkingd.protocol.clock.selection import EARLIEST_MS, Clock, select_clock
-from parkingd.protocol.members import Members
+from parkingd.protocol.members import Member, Members
 
 STEADY_MS: Final = DAY_MS
 """An unconfirmed clock is trusted when it has not jumped for this long. If halved, a machine that
@@ -161,7 +161,7 @@ class ClusterClock:
         """
         offset_ms = self.offset_ms(now)
         members = self._members.alive()
-        if not self.is_own_wrong(now) or any(m.beat > 0 and not m.is_clock_wrong for m in members):
+        if not self.is_own_wrong(now) or any(self._vouches(m, offset_ms) for m in members):
             self._vouched_ms = offset_ms
         time_ms = max(0, now.mono_ms + offset_ms)
         is_trusted = (
@@ -170,6 +170,13 @@ class ClusterClock:
             and time_ms >= EARLIEST_MS
         )
         return SiteTime(time_ms if is_trusted else max(time_ms, self._recorded_ms), is_trusted)
+
+    def _vouches(self, member: Member, offset_ms: int) -> bool:
+        """Whether the member trusts its clock, and that clock has this offset. The member may have
+        selected another cluster time than this node, or have just set its clock back."""
+        errors_ms = (abs(it - offset_ms) for it in member.possible_offsets_ms(None))
+        is_trusted = member.beat > 0 and not member.is_clock_wrong
+        return is_trusted and max(errors_ms) <= self._spread_ms_max
 
     def _is_own_unset(self, now: Now) -> bool:
         """Whether the local clock has lost the time. Unless the system knows that, the evidence is

@@ -126,3 +126,27 @@ def test_one_clock_that_is_set_by_hand_serves_two_nodes_but_sets_no_other_clock(
     restart(b)
     b.stage.pass_ms(30_000)
     assert not is_trusted(b)
+
+
+def test_a_clock_that_is_set_back_does_not_vouch_for_its_former_time():
+    a, b = after_power_cut("a", "b")
+    a.skew_ms -= 600_000
+    trusted_errors_ms = set()
+    for _ in range(60):
+        a.stage.pass_ms(100)
+        if (time := b.node._shared.site_time(b.now)).is_trusted:
+            trusted_errors_ms.add(round(time.ms - a.now.wall_ms, -4))
+    assert trusted_errors_ms == {0}
+
+
+def test_a_correct_clock_does_not_vouch_for_the_time_that_two_others_have_lost():
+    a, b, c = after_power_cut("a", "b", "c")
+    c.stop()
+    c.skew_ms = 0
+    c.settings = replace(c.settings, is_clock_set=True)
+    c.start(knows=["a"])
+    for _ in range(50):
+        a.stage.pass_ms(100)
+        for box in (a, b):
+            time = box.node._shared.site_time(box.now)
+            assert not time.is_trusted or abs(time.ms - c.now.wall_ms) < 5_000
