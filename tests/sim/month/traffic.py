@@ -71,9 +71,7 @@ def passages(
     for time, visit, is_exit, plate in wishes:
         gate = rng.randrange(1, gates_for(spaces), 2) + is_exit
         last[gate] = max(time, last.get(gate, 0) + HEADWAY_S)
-        count = 0 if rng.random() < cameras.unseen else 1 + (rng.random() < cameras.twice)
-        readings = tuple(_reading(rng, plate, cameras) for _ in range(count))
-        found.append(Passage(last[gate], visit, gate, readings))
+        found.append(Passage(last[gate], visit, gate, readings_of(rng, plate, cameras)))
     return sorted(it for it in found if it.time < days * DAY)
 
 
@@ -111,7 +109,7 @@ def _public(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, f
             yield plate, comes, comes + hours * HOUR
 
 
-def _random_plate(rng: Random) -> str:
+def random_plate(rng: Random) -> str:
     return "".join(rng.choices(ascii_uppercase, k=4)) + str(rng.randrange(10, 9_999))
 
 
@@ -121,12 +119,12 @@ def _hotel(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, fl
         for _ in range(round(spaces * rng.uniform(0.1, 0.3) * (2 if day % 7 == 4 else 1))):
             leaves = day + min(12, 1 + int(rng.expovariate(1 / 3)))
             comes = day * DAY + rng.triangular(13, 23) * HOUR
-            yield _random_plate(rng), comes, leaves * DAY + rng.triangular(7, 12) * HOUR
+            yield random_plate(rng), comes, leaves * DAY + rng.triangular(7, 12) * HOUR
 
 
 def _staff(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
     """The same cars on most weekdays."""
-    for plate in [_random_plate(rng) for _ in range(spaces)]:
+    for plate in [random_plate(rng) for _ in range(spaces)]:
         for day in (it for it in range(days) if it % 7 < 5 and rng.random() < 0.85):
             comes = day * DAY + rng.triangular(6, 10) * HOUR
             yield plate, comes, comes + rng.uniform(7, 10) * HOUR
@@ -134,7 +132,7 @@ def _staff(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, fl
 
 def _residents(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float, float]]:
     """The same cars for one to three nights. Some are away for days."""
-    for plate in [_random_plate(rng) for _ in range(spaces)]:
+    for plate in [random_plate(rng) for _ in range(spaces)]:
         day = 0
         while day < days:
             comes, day = day * DAY + rng.uniform(15, 18) * HOUR, day + rng.randint(1, 3)
@@ -143,6 +141,12 @@ def _residents(rng: Random, spaces: int, days: int) -> Iterator[tuple[str, float
 
 
 SITES = {"public": _public, "hotel": _hotel, "staff": _staff, "residents": _residents}
+
+
+def readings_of(rng: Random, plate: str, cameras: Cameras) -> tuple[str, ...]:
+    """What a camera reports of one passage of this car."""
+    count = 0 if rng.random() < cameras.unseen else 1 + (rng.random() < cameras.twice)
+    return tuple(_reading(rng, plate, cameras) for _ in range(count))
 
 
 def _reading(rng: Random, plate: str, cameras: Cameras) -> str:
