@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from heapq import heappop, heappush
 from typing import Final
 
-from parkingd.protocol.history.past.group_usage import GroupReplay
+from parkingd.protocol.history.past.group_usage import LEAD_MS, GroupReplay
 from parkingd.protocol.history.past.verdicts import Line, order, replay_ms
 from parkingd.protocol.values.past import GroupUsages, ReadGroupUsage
 from parkingd.storage.history.counter import Steps
@@ -20,10 +20,12 @@ PAGE_LINES: Final = 200
 
 def read_group_usage(connection: sqlite3.Connection, query: ReadGroupUsage) -> Steps[GroupUsages]:
     """Answer the query. The lines must have their verdicts. Raises sqlite3.Error."""
-    since_ms = max(query.since_ms, shared_beginning_ms(connection))
+    beginning_ms = shared_beginning_ms(connection)
+    since_ms = max(query.since_ms, beginning_ms)
     if since_ms >= query.until_ms:
         return GroupUsages(since_ms, [])
     replay = GroupReplay(since_ms, query.until_ms, query.inside)
+    first_ms = max(since_ms - LEAD_MS, beginning_ms)
     waiting: list[tuple[tuple[int, ...], Line]] = []
 
     def replay_before(at_ms: int) -> Steps[None]:
@@ -33,10 +35,10 @@ def read_group_usage(connection: sqlite3.Connection, query: ReadGroupUsage) -> S
             yield
 
     for line in _corrections(connection):  # They are replayed at the time of their entries.
-        if replay_ms(line) >= since_ms:
+        if replay_ms(line) >= first_ms:
             heappush(waiting, (order(line), line))
         yield
-    after = since_ms, FIRST_COPY
+    after = first_ms, FIRST_COPY
     (end_ms,) = connection.execute("SELECT ifnull(max(at_ms), 0) + 1 FROM journal").fetchone()
     while page := select_after(connection, after, end_ms, PAGE_LINES):
         after = position_of(page[-1])

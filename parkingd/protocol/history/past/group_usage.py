@@ -1,22 +1,26 @@
 """Computes each group's entries, hours and peak in a period, by replaying the shared journal.
 
 An entry records the group of its ticket, so later changes of the ticket do not change the past. An
-exit repeats that group and has the length of the stay, so the replay can begin with the period. It
-must continue to the present, because only a later line shows whether a stay had an exit.
+exit repeats that group and has the length of the stay, so the replay need not have seen the entry.
+It must continue to the present, because only a later line shows whether a stay had an exit.
 
-A stay without an exit adds hours only while its car counts as inside.
+A stay without an exit adds hours while its car counts as inside. Otherwise it can take the exit of
+a similar plate, by the rule of the count (`core.count.pairing`).
 """
 
 from __future__ import annotations
 
 from array import array
-from bisect import bisect_right, insort
+from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from collections.abc import Generator
 from dataclasses import dataclass, field
+from itertools import chain
 from operator import attrgetter
-from typing import Final
+from typing import Final, TypeGuard
 
+from parkingd.core.count.pairing import Pairing
+from parkingd.core.count.visits import Kind, UnmatchedExit, Visit
 from parkingd.core.events.terms import group_key
 from parkingd.protocol.history.past.verdicts import Line, replay_ms, stored_verdict
 from parkingd.protocol.values.lines import GROUP, WAS
@@ -25,12 +29,22 @@ from parkingd.protocol.values.past import CarInside, GroupUsage
 BUCKET_MS: Final = 3_600_000
 """Arrivals and departures are sorted in buckets of this length, so that no step takes long."""
 
+LEAD_MS: Final = 3 * 24 * 3_600_000
+"""The replay begins this long before the period, which covers a weekend. A misread exit does not
+say when its stay began, so it finds no earlier entry."""
+
 ERASED_MATCH_MS: Final = 300_000
 ERASED_CANDIDATES: Final = 16
 """The exit of an erased plate finds its entry by time: among this many, and at most this much
 before the start that the exit states. A second reading moves that start."""
 
 _began: Final = attrgetter("began_ms")
+_left: Final = attrgetter("end")
+
+
+def _is_comparable(plate: str | None) -> TypeGuard[str]:
+    """Whether similar plates can be searched. A copied line may have any text as its plate."""
+    return plate is not None and plate.isprintable()
 
 
 @dataclass(slots=True, eq=False)
@@ -41,6 +55,8 @@ class _Stay:
     has_entry: bool = False
     """Whether the replay has seen its entry."""
     ended_ms: int | None = None
+    replaced_ms: int = 0
+    """When a removal or the car's next entry showed that it had left; 0 if none has."""
     is_inside: bool = False
 
     def may_have_begun(self, stated_ms: int) -> bool:
@@ -74,7 +90,7 @@ class _Sums:
 
 
 class GroupReplay:
-    """Takes the lines from the period's start on, in `verdicts.order`."""
+    """Takes the lines from `LEAD_MS` before the period on, in `verdicts.order`."""
 
     def __init__(self, since_ms: int, until_ms: int, inside: dict[str, CarInside]) -> None:
         self._inside = inside
@@ -84,6 +100,8 @@ class GroupReplay:
         """The stays without an exit, oldest first, by plate. Erased plates share the key None."""
         self._last_left: dict[int | None, _Stay] = {}
         """By gate: the stay that its last exit has ended. That exit may still be withdrawn."""
+        self._unmatched: list[UnmatchedExit] = []
+        """The exits that have ended no stay of their own plate, with wall milliseconds."""
         self._have_left: set[str] = set()
         """The plates of `_inside` that have an exit since they came. It may be withdrawn."""
         self._sums: dict[str, _Sums] = {}
@@ -98,10 +116,10 @@ class GroupReplay:
             case "admitted" | "entered":
                 self._put(_Stay(plate, group, at_ms, has_entry=True))
             case "entry_withdrawn":
-                self._take(plate, at_ms, group)
+                self._withdraw(plate, at_ms, group)
             case "corrected":
                 was = line.detail.get(WAS)
-                if stay := self._take(None if was is None else str(was), at_ms, group):
+                if stay := self._withdraw(None if was is None else str(was), at_ms, group):
                     self._put(_Stay(plate, group, stay.began_ms, stay.has_entry))
             case "exited" | "unmatched_exit":
                 self._add_exit(line, group)
@@ -109,6 +127,10 @@ class GroupReplay:
                 if stay := self._last_left.pop(line.gate, None):
                     stay.ended_ms = None
                     self._put(stay)
+                else:
+                    self._withdraw_unmatched(line)
+            case "removed" if line.request:
+                self._replace_latest(plate, at_ms)
             case _:
                 pass
 
@@ -123,6 +145,14 @@ class GroupReplay:
             self._last_left[line.gate] = self._end(line.plate, began_ms, group, line.at_ms)
             if line.plate in self._inside and self._inside[line.plate].since_ms <= line.at_ms:
                 self._have_left.add(line.plate)
+        elif line.type == "unmatched_exit" and _is_comparable(line.plate):
+            self._unmatched.append(UnmatchedExit(line.at_ms, line.plate, line.gate or 0))
+
+    def _withdraw_unmatched(self, line: Line) -> None:
+        """Drop the exit that this line withdraws. Both have the same time."""
+        withdrawn = line.at_ms, line.plate, line.gate or 0
+        first = bisect_left(self._unmatched, line.at_ms, key=_left)
+        self._unmatched[first:] = [it for it in self._unmatched[first:] if it != withdrawn]
 
     def result(self) -> Generator[None, None, list[GroupUsage]]:
         """The groups by name, and then the cars without a group. Yields between short steps."""
@@ -132,6 +162,7 @@ class GroupReplay:
                 stay.is_inside = True
                 self._count(stay)
             yield
+        yield from self._pair_similar()
         for stays in (self._last_left.values(), *self._open.values()):
             for stay in stays:
                 self._count(stay)
@@ -144,7 +175,35 @@ class GroupReplay:
             rows.append(GroupUsage(it.name, it.entries, it.parked_ms, peak, *doubts))
         return rows
 
+    def _pair_similar(self) -> Generator[None, None, None]:
+        """End the stays without an exit at the exits of similar plates."""
+        pairing, stay_of = Pairing(), dict[Visit, _Stay]()
+        for number, stay in enumerate(chain.from_iterable(self._open.values())):
+            if _is_comparable(stay.plate):
+                visit = Visit(stay.began_ms, 0, number, stay.plate, Kind.VISITOR, stay.replaced_ms)
+                stay_of[visit] = stay
+                pairing.add(visit)
+            yield
+        for exit_ in self._unmatched:
+            pairing.add(exit_)
+            yield
+        pairing.update()
+        for visit, exit_ in pairing.exit_of.items():
+            stay_of[visit].ended_ms = exit_.end
+
+    def _replace_latest(self, plate: str | None, at_ms: int) -> None:
+        if plate is not None and (stays := self._open.get(plate)):
+            stays[-1].replaced_ms = stays[-1].replaced_ms or at_ms
+
+    def _withdraw(self, plate: str | None, began_ms: int, group: str) -> _Stay | None:
+        """Take an entry back. The stay that it has replaced goes on."""
+        stay = self._take(plate, began_ms, group)
+        if stay and (stays := self._open.get(plate)) and stays[-1].replaced_ms == stay.began_ms:
+            stays[-1].replaced_ms = 0
+        return stay
+
     def _put(self, stay: _Stay) -> None:
+        self._replace_latest(stay.plate, stay.began_ms)
         insort(self._open.setdefault(stay.plate, []), stay, key=_began)
 
     def _end(self, plate: str | None, began_ms: int, group: str, at_ms: int) -> _Stay:
@@ -173,7 +232,7 @@ class GroupReplay:
     def _count(self, stay: _Stay) -> None:
         from_ms = max(stay.began_ms, self._since_ms)
         until_ms = from_ms if stay.ended_ms is None else min(stay.ended_ms, self._until_ms)
-        has_entered = stay.has_entry and stay.began_ms < self._until_ms
+        has_entered = stay.has_entry and self._since_ms <= stay.began_ms < self._until_ms
         if not has_entered and from_ms >= until_ms:
             return
         key = group_key(stay.group)

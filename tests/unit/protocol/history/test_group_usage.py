@@ -205,3 +205,90 @@ def test_a_stay_that_arrives_after_its_erasure_keeps_its_group() -> None:
     a.stage.pass_ms(20 * SECOND)
     for box in (a, b):
         assert _report(box, 0, a.now.wall_ms) == {"acme": (1, 10_000, 1, 0, 0, 0)}
+
+
+def _misread_exit(reading: str = "AAA11", **rules: str | int) -> tuple[list[Box], int]:
+    """A car of acme stays for 10 s, and leaves with this reading. Returns when it came."""
+    a, b = _nodes(**{"count": "likely", **rules})
+    put(a, "AAA111", group="acme")
+    came_ms = a.now.wall_ms
+    a.track("AAA111")
+    a.stage.pass_ms(10 * SECOND)
+    b.exit(reading, gate=2)
+    a.stage.pass_ms(2 * SECOND)
+    return [a, b], came_ms
+
+
+HAS_HOURS, HAS_NO_EXIT = (1, 10_000, 1, 0, 0, 0), (1, 0, 1, 0, 0, 1)
+
+
+@pytest.mark.parametrize("sequel", ["none", "return", "removal"])
+def test_the_exit_of_a_similar_plate_gives_a_stay_its_hours_in_every_period(sequel: str) -> None:
+    (a, b), came_ms = _misread_exit()
+    until_ms = a.now.wall_ms
+    if sequel == "return":
+        a.track("AAA111")
+    elif sequel == "removal":
+        a.ask(Remove("AAA111", None, bytes(16)), Change)
+    a.stage.pass_ms(2 * SECOND)
+    middle_ms = came_ms + 4 * SECOND
+    for box in (a, b):
+        assert _report(box, came_ms, until_ms) == {"acme": HAS_HOURS}
+        assert _report(box, came_ms, middle_ms) == {"acme": (1, 4_000, 1, 0, 0, 0)}
+        assert _report(box, middle_ms, until_ms) == {"acme": (0, 6_000, 1, 0, 0, 0)}
+        assert _report(box, until_ms - SECOND, until_ms) == {}
+
+
+def test_under_an_exact_count_such_a_stay_lasts_until_it_is_removed() -> None:
+    (a, _), came_ms = _misread_exit(count="listed")
+    assert _report(a, came_ms, a.now.wall_ms) == {"acme": (1, 12_000, 1, 1, 12_000, 0)}
+    a.ask(Remove("AAA111", None, bytes(16)), Change)
+    assert _report(a, came_ms, a.now.wall_ms) == {"acme": HAS_HOURS}
+
+
+@pytest.mark.parametrize("reading", ["NO_PLATE", "AAA1"])
+def test_an_unreadable_or_dissimilar_exit_gives_no_hours(reading: str) -> None:
+    (a, _), came_ms = _misread_exit(reading)
+    a.ask(Remove("AAA111", None, bytes(16)), Change)
+    assert _report(a, came_ms, a.now.wall_ms) == {"acme": HAS_NO_EXIT}
+
+
+def test_a_similar_exit_that_backs_out_gives_no_hours() -> None:
+    (a, b), came_ms = _misread_exit()
+    assert b.ask(BackOut("AAA11", 2, b"1" * 16), Change).created
+    a.stage.pass_ms(2 * SECOND)
+    a.ask(Remove("AAA111", None, bytes(16)), Change)
+    assert _report(a, came_ms, a.now.wall_ms) == {"acme": HAS_NO_EXIT}
+
+
+@pytest.mark.parametrize("sequel", ["return", "removal", "withdrawn return"])
+def test_a_similar_exit_ends_no_stay_that_was_over(sequel: str) -> None:
+    (a, _), came_ms = _misread_exit("NO_PLATE")
+    until_ms = a.now.wall_ms
+    if sequel == "removal":
+        a.ask(Remove("AAA111", None, bytes(16)), Change)
+    else:
+        a.track("AAA111", b"1" * 16)
+        a.stage.pass_ms(2 * SECOND)
+    if sequel == "return":
+        a.exit("AAA111", gate=2)
+    elif sequel == "withdrawn return":
+        assert a.ask(BackOut("AAA111", 1, b"2" * 16), Change).created
+    a.stage.pass_ms(2 * SECOND)
+    a.exit("AAA11", gate=2)
+    is_restored = sequel == "withdrawn return"
+    expected = (1, 12_000, 1, 0, 0, 0) if is_restored else HAS_NO_EXIT
+    assert _report(a, came_ms, until_ms) == {"acme": expected}
+
+
+def test_one_exit_ends_only_the_most_similar_stay() -> None:
+    a, _ = _nodes(count="likely")
+    came_ms = a.now.wall_ms
+    for plate, group in (("AAA110", "acme"), ("AAA117", "staff")):
+        put(a, plate, group=group)
+        a.track(plate)
+    a.stage.pass_ms(10 * SECOND)
+    a.exit("AAA11O", gate=2)
+    a.ask(Remove("AAA117", None, bytes(16)), Change)
+    a.stage.pass_ms(SECOND)
+    assert _report(a, came_ms, a.now.wall_ms) == {"acme": HAS_HOURS, "staff": HAS_NO_EXIT}
