@@ -37,6 +37,7 @@ from parkingd.core.lot.registers import (
     DEFAULT_SPACES,
     DEFAULT_THRESHOLDS,
     PERCENT_MAX,
+    STRONG,
     Thresholds,
 )
 from parkingd.devices.barriers.command import CommandRelay, read_command_relays
@@ -46,7 +47,7 @@ from parkingd.formats.cameras.tables import read_cameras
 from parkingd.peers.discovery.addresses import dialable, valid_name
 from parkingd.peers.etcd.access import EtcdAddress
 from parkingd.peers.secrets.invitation import Invitation
-from parkingd.protocol.api.settings import ADMISSION_MODES, LOCAL, STRONG
+from parkingd.protocol.api.settings import ADMISSION_MODES, LOCAL
 from parkingd.protocol.values.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
 from parkingd.storage.disk.data_dir import sibling_names, state_home, stored_name

@@ -13,7 +13,7 @@ from parkingd import __version__
 from parkingd.config import Config
 from parkingd.config.urls import Port, Urls
 from parkingd.core.lot.metadata import FOUNDING_KEYS
-from parkingd.core.lot.registers import Thresholds
+from parkingd.core.lot.registers import STRONG, Thresholds
 from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.peers.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.peers.discovery.local import AddressFile, LocalSource
@@ -21,7 +21,7 @@ from parkingd.peers.discovery.search import Source
 from parkingd.peers.discovery.static import StaticSource
 from parkingd.peers.secrets.keys import Cookie
 from parkingd.peers.transport.curve import KeyPair
-from parkingd.protocol.api.settings import DAY_MS, STRONG, NodeSettings
+from parkingd.protocol.api.settings import DAY_MS, NodeSettings
 from parkingd.protocol.wire.messages import Address
 from parkingd.system.clock import boot_id, is_clock_set
 

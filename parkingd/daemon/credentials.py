@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from ssl import SSLContext
 
 from parkingd.config import Config
+from parkingd.core.lot.registers import STRONG
 from parkingd.errors import ConfigError
 from parkingd.peers.etcd.access import EtcdAccess
 from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.peers.secrets.certificates import ServerCertificate
 from parkingd.peers.secrets.credential_files import Certificate, CredentialFiles
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.settings import STRONG
 from parkingd.web.api.tokens import Tokens
 
 

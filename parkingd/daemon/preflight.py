@@ -26,6 +26,7 @@ from parkingd.config.camera_checks import (
 from parkingd.config.network_checks import check_listeners, network_faults, network_warnings
 from parkingd.core.lot.access import Access
 from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.lot.registers import STRONG
 from parkingd.daemon.credentials import Credentials, load_credentials
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import Camera
@@ -38,7 +39,6 @@ from parkingd.peers.secrets.keys import (
     preview_cookie,
     weak_cookie_warnings,
 )
-from parkingd.protocol.api.settings import STRONG
 from parkingd.storage.disk.data_dir import DATABASE_FILE, check_data_dir
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.permissions import require_writable_directory

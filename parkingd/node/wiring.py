@@ -41,11 +41,12 @@ from parkingd.carpark.reconcile.late_stand_ins import LateStandIns
 from parkingd.carpark.reconcile.restamping import Restamping
 from parkingd.carpark.routing.delegation import Delegation
 from parkingd.carpark.routing.dispatcher import RequestDispatcher
+from parkingd.core.lot.registers import STRONG
 from parkingd.core.time.ids import Now
 from parkingd.node.mediator import Mediator
 from parkingd.node.parts import Parts
 from parkingd.node.readiness import Readiness
-from parkingd.protocol.api.settings import LOCAL, STRONG
+from parkingd.protocol.api.settings import LOCAL
 from parkingd.protocol.cluster.gates.claims import Claims
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.founding import Founding

@@ -1,8 +1,8 @@
 """Admission by quota: a car is a visitor while its permit is in use or its group is at its limit.
 
-A place is in use exactly while its car counts as inside (`core.state.quotas`). So an exit frees at
-most one place of a quota. The anti-passback policy plays no part: it accepts a doubtful exit only
-for a car that proves its absence by standing at the entrance.
+A place is in use while its car counts as inside (`core.state.quotas`), unless an exit that has
+ended no stay frees it (`core.state.freed_places`). So an exit frees at most one place of a quota.
+The anti-passback policy plays no part.
 """
 
 from __future__ import annotations
@@ -31,18 +31,19 @@ def quota_refusal(
     stay if it waits at the barrier."""
     plates = (key,) if waiting is None else (key, waiting[PLATE])
     for quota in quotas_of(rights, state.metadata):
-        queue = state.quota_queue(quota.key, now_ms)
-        if min(map(queue.ahead_of, plates)) >= quota.places:
-            return _refusal(quota, queue)
+        if not any(state.has_place(quota, it, now_ms) for it in plates):
+            return _refusal(quota, state.quota_queue(quota.key, now_ms))
     return None
 
 
 def places_to_share(state: LotState, car: PendingEnter, now_ms: int) -> int:
     """The free places of this car's quotas, which the gate owners share (mode `local`).
 
-    Each owner may be one car ahead of the others, so the first car of a quota needs no share.
+    Each owner may be one car ahead of the others, so the first car of a quota needs no share. The
+    places that unexplained exits have freed are given away one at a time.
     """
-    free = (quota.places - ahead for quota, ahead in _positions(state, car, now_ms) if ahead)
+    positions = _positions(state, car, now_ms)
+    free = (max(1, quota.places - ahead) for quota, ahead in positions if ahead)
     return min(free, default=SPACES_MAX)
 
 
@@ -65,9 +66,8 @@ def _positions(state: LotState, car: PendingEnter, now_ms: int) -> Iterator[tupl
     """Each quota that has a place for this car, with the number of cars that are ahead of it."""
     if (car.listed or car.lapse) and (state.metadata.limits or state.plate_list.shared_count):
         for quota in _quotas(state, car.key, now_ms):
-            ahead = state.quota_queue(quota.key, now_ms).ahead_of(car.key)
-            if ahead < quota.places:
-                yield quota, ahead
+            if state.has_place(quota, car.key, now_ms):
+                yield quota, state.quota_queue(quota.key, now_ms).ahead_of(car.key)
 
 
 def _quotas(state: LotState, plate: str, now_ms: int) -> list[Quota]:

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterator
+from functools import cached_property
 from heapq import merge
 from typing import NamedTuple
 
@@ -88,6 +89,13 @@ class VisitSelection:
         if visit.start <= self.rules.hand_count.time:
             return self.is_counted_by_hand(visit)
         return self.counts(visit)
+
+    @cached_property
+    def unexplained_exits(self) -> list[HybridTime]:
+        """The sorted times of the exits since the count by hand that have taken no car. Each may
+        be that of a car with a ticket. Without kinds there are none, because an anonymous exit can
+        then end any visit."""
+        return self.exits.after_count.surplus()[self._visitors_taken :] if self.rules.learns else []
 
     def oldest_first(self) -> Iterator[Visit]:
         """The visits that count."""

@@ -44,6 +44,17 @@ class VisitStack:
         """The number of exits that have found no visit."""
         return len(self.exits) - (len(self.visits) - len(self.remaining))
 
+    def surplus(self) -> list[HybridTime]:
+        """The exits that have found no visit."""
+        found: list[HybridTime] = []
+        wanted = self.surplus_exits
+        for earlier, time in enumerate(self.exits):
+            if len(found) == wanted:
+                break
+            if earlier - len(found) == first_after(self.visits, time - 1):
+                found.append(time)
+        return found
+
     def until(self, time: HybridTime) -> VisitStack:
         """A stack of the visits and exits up to this time."""
         visits = self.visits[: first_after(self.visits, time)]

@@ -113,7 +113,8 @@ class LimitRow(NamedTuple):
     group: str
     limit: int
     used: int
-    """The number of its cars inside that are within the limit."""
+    """The number of its cars inside that are within the limit. It is below the limit exactly if a
+    further car would get a place."""
     beyond: int
     """The number of its cars inside that are visitors because of the limit."""
 

@@ -29,8 +29,10 @@ from parkingd.core.events.records import GROUP, PLATE, TIME
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import GroupSpaces, LimitRow
 from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.lot.registers import STRONG
 from parkingd.core.plates.normalization import without_region
-from parkingd.core.state.quotas import CarQueue, QueuedCar, QuotaKey, QuotaKind, quotas_of
+from parkingd.core.state.freed_places import FreedPlaces, LimitedGroup
+from parkingd.core.state.quotas import CarQueue, QueuedCar, Quota, QuotaKey, QuotaKind, quotas_of
 
 STALE_EXPIRIES_MAX: Final = 1_024
 """The heap is rebuilt when it has this many items more than twice the entries of the list."""
@@ -125,14 +127,41 @@ class GroupCounts:
         self.current(now_ms)
         return self._queues.get(quota) or CarQueue()
 
+    def has_place(self, quota: Quota, plate: str, now_ms: int) -> bool:
+        """Whether the arriving car with this key gets a place in this quota."""
+        queue = self.queue(quota.key, now_ms)
+        ahead = queue.ahead_of(plate)
+        is_contested = ahead >= quota.places or len(queue.cars) > quota.places
+        if is_contested and quota.key.kind is QuotaKind.GROUP:
+            places = self._freed_places(self._limited_groups())
+            return places.has_place(quota.key.folded_name, ahead)
+        return ahead < quota.places
+
     def limit_rows(self, now_ms: int) -> tuple[LimitRow, ...]:
         """The groups that have a limit, sorted by name."""
-        rows = []
-        for key, (name, limit) in sorted(self.current(now_ms).limits.items()):
-            queue = self._queues.get(QuotaKey(QuotaKind.GROUP, key))
-            cars = len(queue.cars) if queue else 0
-            rows.append(LimitRow(name, limit, min(cars, limit), max(0, cars - limit)))
+        limits = self.current(now_ms).limits
+        groups = self._limited_groups()
+        places, rows = self._freed_places(groups), []
+        for key, (name, limit) in sorted(limits.items()):
+            cars = len(groups[key].cars)
+            used = min(cars, limit - 1 if places.has_room(key) else limit)
+            rows.append(LimitRow(name, limit, used, cars - places.holders(key)))
         return tuple(rows)
+
+    def _limited_groups(self) -> dict[str, LimitedGroup]:
+        groups = {}
+        for key, (_, limit) in self._spaces.limits.items():
+            queue = self._queues.get(QuotaKey(QuotaKind.GROUP, key))
+            groups[key] = LimitedGroup(limit, queue.cars if queue else ())
+        return groups
+
+    def _freed_places(self, groups: dict[str, LimitedGroup]) -> FreedPlaces:
+        """The places of these groups. The mode `strong` frees none, because a wrong guess would
+        exceed a limit."""
+        is_reached = any(len(cars) >= limit for limit, cars in groups.values())
+        may_free = is_reached and self._metadata.admission != STRONG
+        selection = self._view.current() if may_free else None
+        return FreedPlaces(groups, () if selection is None else selection.unexplained_exits)
 
     @property
     def _is_needed(self) -> bool:

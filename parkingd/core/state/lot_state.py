@@ -70,7 +70,7 @@ from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.checksums import Checksums
 from parkingd.core.state.group_counts import GroupCounts
-from parkingd.core.state.quotas import CarQueue, QuotaKey
+from parkingd.core.state.quotas import CarQueue, Quota, QuotaKey
 from parkingd.core.state.unknown_events import UnknownEvents
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock, end_of_ms, from_ms, physical_ms
@@ -180,6 +180,10 @@ class LotState:
         """The cars inside that belong to this quota. The result is valid until the state
         changes."""
         return self._group_counts.queue(quota, now_ms)
+
+    def has_place(self, quota: Quota, key: str, now_ms: int) -> bool:
+        """Whether the arriving car with this key gets a place in this quota."""
+        return self._group_counts.has_place(quota, key, now_ms)
 
     def limit_rows(self, now_ms: int) -> tuple[LimitRow, ...]:
         """The limits of the groups and their use, at these wall milliseconds."""

@@ -9,6 +9,7 @@ from parkingd.core.lot.registers import (
     DEFAULT_GATES,
     DEFAULT_SPACES,
     DEFAULT_THRESHOLDS,
+    STRONG,
     Thresholds,
 )
 from parkingd.protocol.wire.messages import Address
@@ -16,7 +17,6 @@ from parkingd.protocol.wire.messages import Address
 DAY_MS: Final = 24 * 3_600_000
 
 LOCAL: Final = "local"
-STRONG: Final = "strong"
 ADMISSION_MODES: Final = (LOCAL, STRONG)
 """The admission modes that this version supports. Only a later version can found other lots."""
 

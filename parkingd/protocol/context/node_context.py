@@ -9,12 +9,13 @@ from random import Random
 
 from parkingd.core.events.kinds import Enter, Exit, Removal
 from parkingd.core.lot.goodbyes import RecordedGoodbye, goodbye_of
+from parkingd.core.lot.registers import STRONG
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now, ReplicaId
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.settings import ADMISSION_MODES, STRONG, NodeSettings
+from parkingd.protocol.api.settings import ADMISSION_MODES, NodeSettings
 from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.clock.evidence import ClockEvidence
 from parkingd.protocol.clock.lower_bound import TimeLowerBound

@@ -28,7 +28,7 @@ from parkingd.core.events.records import CAUSE, GATE, MATCHED, ORIGIN, PLATE, SE
 from parkingd.core.events.terms import Phase, Terms, weekly_phase
 from parkingd.core.lot import access, chunked_registers, gates, timetables
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
+from parkingd.core.state.quotas import Quota, QuotaKind, quotas_of
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.node.readiness import Readiness
@@ -564,7 +564,7 @@ def last_write_undoes_a_removal() -> Iterator[None]:
 @plant
 def permit_used_by_two_cars() -> Iterator[None]:
     """A shared permit is never in use."""
-    with replaced(LotState, "quota_queue", lambda *_: CarQueue()):
+    with replaced(LotState, "has_place", lambda *_: True):
         yield
 
 

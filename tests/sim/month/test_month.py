@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from tests.sim.month.company import Scenario, play
 from tests.sim.month.drivers import drive
 from tests.sim.month.nodes import SPACES, Nodes
-from tests.sim.month.traffic import CAMERAS, DAY, HOUR, passages
+from tests.sim.month.traffic import CAMERAS, DAY, HOUR, Cameras, passages
 
 
 def test_the_count_stays_near_the_truth_without_any_setting():
@@ -27,3 +28,8 @@ def test_three_nodes_agree_on_a_right_count_after_hours_apart():
     result = drive(nodes, passages(2, SPACES, 3, CAMERAS["usual"]), SPACES)
     assert begins <= min(nodes.disagreements) < max(nodes.disagreements) < ends
     assert result.mean_error(days=1) <= 4
+
+
+def test_a_company_at_its_limit_loses_no_place_to_exits_that_were_seen():
+    month = play(1, Scenario(Cameras(misread=0.1, unreadable=0.1, unseen=0, twice=0)), days=10)
+    assert (month.denied, month.above) == (0, 0)

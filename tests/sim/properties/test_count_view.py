@@ -49,10 +49,10 @@ def result(state, view):
         pass
     counted = sorted(stay for it in state.stays.entry_plates() for stay in view.counted(it))
     if not state.metadata.is_likely:
-        return None, counted
+        return None, counted, []
     gone, plateless = view.corrections()
     assert len(counted) == state.stays.visible_count - gone
-    return len(counted) + plateless, counted
+    return len(counted) + plateless, counted, view.current().unexplained_exits
 
 
 @pytest.mark.parametrize("seed", range(12))
@@ -76,8 +76,8 @@ def test_the_view_equals_a_new_one_and_that_of_another_order(seed, monkeypatch):
         new = CountView(state.stays, state.plate_list, state.metadata)
         new.advance(now_ms)
         state.count.advance(now_ms)
-        cars, counted = result(state, state.count)
-        assert (cars, counted) == result(state, new)
+        cars, counted, unexplained = result(state, state.count)
+        assert (cars, counted, unexplained) == result(state, new)
         assert cars is None or cars >= 0
         staff = sum(bool(state.rights_of(stay[3], now_ms).in_effect) for stay in counted)
         assert state.group_spaces(now_ms).inside.get("staff", 0) == staff

@@ -327,9 +327,25 @@ class _Model:
             places = {place for came, place in others if came <= arrival}
             if entry.terms.permit.upper() in places:
                 reasons.add("permit_in_use")
-            else:
-                reasons |= by_space if len(places) < self._limit() else {"group_full"}
+                continue
+            if len(places) < self._limit() + self._freed_max([came for came, _ in others]):
+                reasons |= by_space
+            if len(places) >= self._limit():
+                reasons.add("group_full")
         return reasons
+
+    def _freed_max(self, arrivals: list[float]) -> int:
+        """The most places that unexplained exits may have freed among the cars with these arrivals.
+        The node's estimate says which exits are unexplained."""
+        selection = self._state.count.current()
+        if selection is None or not self._limit():
+            return 0
+        exits = sorted(selection.unexplained_exits, reverse=True)
+        freed = 0
+        for came in sorted(arrivals, reverse=True):
+            if freed < len(exits) and came < exits[freed]:
+                freed += 1
+        return freed
 
     def _limit(self) -> float:
         values = (str(it) for key, it in self._settings.items() if key.startswith("limit"))

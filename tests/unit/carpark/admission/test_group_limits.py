@@ -21,40 +21,16 @@ from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.api.outcomes import Change, Decision, Failure, ImportResult, Lot
 from parkingd.protocol.wire.messages import Passage
 from parkingd.storage.history.journal import line_document
-from tests.support.counted_lot import BOTH_WAYS, PLATES, UNREAD, CountedLot, unlike_plates
+from tests.support.counted_lot import BOTH_WAYS, PLATES, unlike_plates
+from tests.support.limited_lot import FULL, OK, Company, admitted, rush
 from tests.support.ruled_lots import enter, put
 from tests.support.scripted import Stage
-from tests.support.watching import ask_in, decision, serves, wait_until
+from tests.support.watching import serves
 
 pytestmark = pytest.mark.slow
 
 A, B, C, D, *_ = PLATES
-OK, FULL = "ok", "group_full"
 HOUR_MS = 3_600_000
-
-
-class Company(CountedLot):
-    """A car park for known plates, in which the group Acme has a limit."""
-
-    def __init__(self, limit, plates=PLATES, admission="local", **rules):
-        super().__init__(Stage(), admission=admission)
-        for plate in plates:
-            put(self.a, plate, group="ACME")
-        for name, value in ({"admit": "known"} | rules).items():
-            self.do(f"set_{name}", **{name: value})
-        self.limit(limit)
-
-    def limit(self, limit, group="Acme"):
-        return self.do("set_limit", group=group, limit=limit)
-
-    def reasons(self, *plates):
-        return [self.enter(it).reason for it in plates]
-
-    def use(self):
-        """The cars within and beyond the limit, on which both nodes must agree."""
-        self.after()
-        ((row,),) = {box.ask(ReadLot(), Lot).limits for box in (self.a, self.b)}
-        return row.used, row.beyond
 
 
 def codes(change):
@@ -229,7 +205,6 @@ def test_under_count_likely_a_place_is_free_when_its_car_stops_counting():
     lot.apply(BOTH_WAYS)
     lot.come(A, B)
     lot.after(hours=2)
-    lot.leave(UNREAD)
     assert lot.use() == (2, 0)
     lot.do("set_inside", inside=1)
     assert lot.use() == (1, 0)
@@ -256,19 +231,6 @@ def test_a_plate_that_is_erased_in_a_partition_loses_its_place_with_its_ticket()
     lot.stage.heal()
     lot.stage.pass_ms(5_000)
     assert lot.use() == (1, 0)
-
-
-def rush(lot, plates):
-    """Request entry for all cars, at both nodes in turn. Returns the nodes and handles."""
-    gates = [(box, min(serves(box))) for box in (lot.a, lot.b)] * len(plates)
-    return [(box, ask_in(box, it, gate)) for it, (box, gate) in zip(plates, gates, strict=False)]
-
-
-def admitted(lot, asked):
-    wait_until(lot.stage, lambda: all(box.answer(handle) for box, handle in asked))
-    reasons = [decision(*it).reason for it in asked]
-    assert set(reasons) == {OK, FULL}
-    return reasons.count(OK)
 
 
 @pytest.mark.parametrize("limit", [1, 4, 5])
