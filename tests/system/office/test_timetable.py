@@ -1,107 +1,37 @@
-"""The steps of docs/office/timetable.md in a browser, and what cars then meet.
-
-The node's clock leaps to a Friday, so the real day and time do not matter. The browser has another
-date and time zone than the car park.
-"""
+"""The steps of docs/office/timetable.md in a browser, and what cars then meet."""
 
 from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
-from contextlib import closing
-from dataclasses import dataclass
-from datetime import datetime, timedelta
 from pathlib import Path
-from urllib.parse import urlsplit
-from zoneinfo import ZoneInfo
 
 import pytest
 
-from tests import ROOT
-from tests.support.harness import Cluster, Daemon
-from tests.system.office.attended_lot import PASSWORD, office_url
 from tests.system.office.browser import PROGRAM
-from tests.system.office.desk import Desk, check
-from tests.system.year.clock import LeapingClock
+from tests.system.office.desk import check
+from tests.system.office.timed_site import (
+    WEEKDAYS,
+    ZONE,
+    Site,
+    complaint,
+    enter,
+    pick,
+    refused_field,
+    save,
+    timed_site,
+)
 
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}"),
 ]
-ZONE = "Asia/Kathmandu"
-WEEKDAYS = ("--days", "mon-fri", "--hours", "7-19")
-
-
-@dataclass
-class Site:
-    """One node with two gates, and a browser."""
-
-    node: Daemon
-    desk: Desk
-    clock: LeapingClock
-    friday: datetime
-
-    def leap_to(self, hour: float) -> None:
-        """Move the clock to this many hours after the start of Friday."""
-        self.clock.leap_to(int((self.friday + timedelta(hours=hour)).timestamp() * 1000))
-
-    def sign_in(self, role: str) -> None:
-        link = self.node.read("user", "add", "kim", role)["link"]
-        self.desk.open(f"{office_url(self.node)}#{urlsplit(link).fragment}")
-        self.desk.type("password", PASSWORD)
-        self.desk.press("Enter")
-        self.desk.sees("Gate 1")
-
-    def meets(self, plate: str, gate: int = 1) -> str:
-        """``admitted``, or the reason of the denial."""
-        result = self.node.ctl("enter", plate, gate)
-        return "admitted" if result.status == 0 else str(result.document["reason"])
 
 
 @pytest.fixture
 def site(tmp_path: Path) -> Iterator[Site]:
-    """It is Friday, 17:00."""
-    today = datetime.now(ZoneInfo(ZONE)).replace(hour=0, minute=0, second=0, microsecond=0)
-    friday = today + timedelta(days=11 - today.weekday())
-    leaping = LeapingClock(tmp_path / "clock")
-    leaping.leap_to(int(friday.replace(hour=17).timestamp() * 1000))
-    with closing(leaping), Cluster(tmp_path) as cluster, Desk() as desk:
-        node = cluster.start(
-            "lane",
-            "--office",
-            0,
-            "--gates",
-            2,
-            command=leaping.command("boot"),
-            environment={"PYTHONPATH": str(ROOT)},
-        )
-        node.read("set", "time-zone", ZONE)
-        desk.do("Emulation.setTimezoneOverride", timezoneId="America/New_York")
-        desk.look_like(1366, 768)
-        yield Site(node, desk, leaping, friday)
-        assert desk.faults() == []
-
-
-def enter(desk: Desk, *labels: str, **fields: str) -> None:
-    """Click these controls, and fill in these fields of the dialog."""
-    for label in labels:
-        desk.click(label)
-    for name, text in fields.items():
-        desk.fill(f"dialog [name={name}]", text)
-
-
-def save(desk: Desk, *labels: str, **fields: str) -> None:
-    enter(desk, *labels, **fields)
-    desk.click("Save")
-    desk.until("!document.querySelector('dialog')", "the dialog is closed")
-
-
-def refused_field(desk: Desk, text: str) -> str:
-    """Submit with the keyboard, await this refusal, and return the field that has the focus."""
-    desk.fill("dialog [name=reason]", "")
-    desk.press("Enter")
-    desk.sees(text, "dialog [role=alert]")
-    return str(desk.evaluate("document.activeElement.name"))
+    with timed_site(tmp_path) as started:
+        yield started
 
 
 @pytest.mark.parametrize("screen", [(1366, 768), (390, 844)], ids=["desk", "phone"])
@@ -115,8 +45,10 @@ def test_cars_meet_what_the_guide_sets_up(site: Site, screen: tuple[int, int]) -
     site.sign_in("operator")
     save(desk, "Known plates", "Add a plate", plate=twelfth, group="acme")
     enter(desk, "Set-up", "Settings")
-    save(desk, "Change: Who may", "Everybody at certain hours", days="Mon-Fri", hours="7-19")
-    save(desk, "Add hours", "Hold open", gate="1", days="Mon-Fri", hours="7-19")
+    enter(desk, "Change: Who may", "Everybody at certain hours", days="Mon-Fri", hours="7-19")
+    save(desk, "Add other days", days2="Sat", hours2="9-14")
+    enter(desk, "Add hours", "Hold open", gate="1", days="Mon-Fri", hours="7-19")
+    save(desk, "Add other days", days2="Sat", hours2="9-14")
     save(desk, "Add a group", group="acme", spaces="10", limit="10")
 
     assert {site.meets(it, 2) for it in (*first_ten, eleventh, "VIS22")} == {"admitted"}
@@ -126,13 +58,13 @@ def test_cars_meet_what_the_guide_sets_up(site: Site, screen: tuple[int, int]) -
     desk.sees("Timetable: open until 19:00, then normal", ".gate")
     desk.sees("acme: 10 of 10 in use, 1 more as a visitor")
     desk.sees("kim limited acme to 10 cars")
-    desk.sees("kim set the open hours of Gate 1 to Mon-Fri 07:00-19:00\n")
-    desk.sees("kim allowed everybody in Mon-Fri 07:00-19:00, otherwise")
+    desk.sees("kim set the open hours of Gate 1 to Mon-Fri 07:00-19:00; Sat 09:00-14:00\n")
+    desk.sees("kim allowed everybody in Mon-Fri 07:00-19:00; Sat 09:00-14:00, otherwise")
     assert desk.flaws("timetable-day") == []
 
     site.leap_to(19)
-    desk.sees("Only known plates may come in until Monday, 07:00")
-    desk.sees("Timetable: normal until Monday, 07:00, then open", ".gate")
+    desk.sees("Only known plates may come in until Saturday, 09:00")
+    desk.sees("Timetable: normal until Saturday, 09:00, then open", ".gate")
     node.read("exit", eleventh, 2)
     assert [site.meets(it) for it in ("GUEST33", twelfth)] == ["unknown_plate", "group_full"]
     desk.sees("The group acme had reached its limit of 10", ".last-car")
@@ -143,7 +75,9 @@ def test_cars_meet_what_the_guide_sets_up(site: Site, screen: tuple[int, int]) -
     desk.click("Passages")
     desk.sees("The group acme had reached its limit of 10", "table")
 
-    site.leap_to(24 + 12)
+    site.leap_to(24 + 13)
+    assert site.meets("SHOP77", 2) == "admitted"
+    site.leap_to(24 + 14)
     node.read("exit", first_ten[0], 2)
     assert [site.meets(it) for it in ("GUEST33", twelfth)] == ["unknown_plate", "admitted"]
 
@@ -157,11 +91,19 @@ def test_an_attendant_overrides_a_timetable_for_a_while(site: Site) -> None:
     desk.sees("Timetable: closed until 19:00")
     desk.sees("No warnings")
 
-    save(desk, menu, "Normal", reason="holiday")
+    save(desk, menu, "Normal", reason="roadworks")
     desk.sees("Until Saturday, 00:00\nTimetable paused by kim", ".mode")
     assert site.meets("VIS22") == "unknown_plate"
-    check(desk, "holiday")
-    desk.click("Back to timetable")
+    check(desk, "pause")
+    duration = "document.querySelector('[name=duration]').value"
+    desk.click(menu)
+    assert desk.evaluate(duration) == "until"
+    desk.click("Close")
+    assert desk.evaluate(duration) == "endless"
+    desk.sees("the pause of the timetable, which lasts until Saturday, 00:00. It does not return")
+    desk.sees("Cars still leave", "dialog")
+    check(desk, "mode")
+    enter(desk, "Cancel", "Back to timetable")
     desk.sees("Timetable: open until 19:00")
 
     save(desk, menu, "Close", duration="1")
@@ -178,11 +120,10 @@ def test_an_attendant_overrides_a_timetable_for_a_while(site: Site) -> None:
 
     enter(desk, menu, "Hold open", duration="until")
     desk.sees("blocked cars get in", "dialog")
-    end = "document.querySelector('[name=until]').value"
-    desk.evaluate(f"{end} = '{site.friday.date()}T08:00'")
+    pick(desk, until=f"{site.date(0)}T08:00")
     assert refused_field(desk, "End: ") == "until"
     assert desk.flaws("hold") == []
-    desk.evaluate(f"{end} = '{site.friday.date()}T23:00'")
+    pick(desk, until=f"{site.date(0)}T23:00")
     save(desk)
     desk.sees("Until 23:00", ".mode")
     save(desk, menu, reason="concert")
@@ -219,15 +160,19 @@ def test_a_form_changes_only_what_was_edited(site: Site) -> None:
     save(desk, "Change: Who may", zone=ZONE)
     desk.sees("daily 22:00-06:00, otherwise")
     enter(desk, "Change: Who may", "Everybody")
-    desk.sees("This removes the hours daily 22:00-06:00.")
+    desk.sees("This replaces the setting “Only known plates daily 22:00-06:00, otherwise")
     save(desk)
     assert node.read("lot")["admit_hours"] is None
 
     enter(desk, "Add hours", hours="7-25")
     desk.sees("This replaces the hours Mon-Fri 07:00-19:00")
+    desk.click("Remove: Row 2")
     assert refused_field(desk, "Hours: Write hours") == "hours"
     check(desk, "hours")
-    save(desk, "Cancel", "Change: Closed hours of Gate 1", days="Sa-So")
+    enter(desk, "Cancel", "Change: Closed hours of Gate 1", days="Sa-So")
+    desk.sees("This replaces the hours Sun all day.", "dialog")
+    desk.sees("Cars still leave", "dialog")
+    save(desk)
     enter(desk, "Change: Open hours of Gate 1", "Remove these hours", "Remove")
     desk.until("!document.querySelector('dialog')", "the hours are removed")
     assert node.read("gates")["items"][0]["timetable"] == [
@@ -241,3 +186,91 @@ def test_a_form_changes_only_what_was_edited(site: Site) -> None:
     save(desk, spaces="5", limit="")
     lot = node.read("lot")
     assert ([it["spaces"] for it in lot["groups"]], lot["limits"]) == ([6], [])
+
+
+def test_saturday_gets_its_own_hours_and_the_weekdays_stay(site: Site) -> None:
+    node, desk = site.node, site.desk
+    node.read("gate", "open", 1, *WEEKDAYS)
+    node.read("set", "admit", "all", *WEEKDAYS)
+    site.sign_in("operator")
+    desk.go_to("settings")
+
+    enter(desk, "Add hours", gate="2", days="Sat", hours="9-14")
+    assert "0.6.0" not in desk.text()
+    enter(desk, gate="1")
+    desk.sees("cannot go back to version 0.6.0", "dialog")
+    assert "This replaces" not in desk.text()
+    desk.click("Add other days")
+    desk.type("days3", "Sunny")
+    assert refused_field(desk, "Days: Write days") == "days3"
+    enter(desk, days3="So", hours3="10-25")
+    assert refused_field(desk, "Hours: Write hours") == "hours3"
+    check(desk, "rows")
+    enter(desk, days3="", hours3="Sun 10-12")
+    assert complaint(desk) == ["hours3", "Write hours like 08:00-18:00."]
+    save(desk, "Remove: Row 3")
+    desk.sees("Gate 1\nOpen Mon-Fri 07:00-19:00; Sat 09:00-14:00")
+
+    enter(desk, "Change: Who may", "Add other days", days2="Fri-Sat", hours2="9-14")
+    assert "0.6.0" not in desk.evaluate("document.querySelector('dialog').innerText")
+    save(desk)
+    desk.sees("Several rows name the same days (Fri)")
+    desk.sees("Fri-Sat 09:00-14:00", "main")
+    enter(desk, "Change: Who may", days2="Sat")
+    desk.sees("This replaces the hours Fri-Sat 09:00-14:00.", "dialog")
+    save(desk)
+    desk.sees("Everybody Mon-Fri 07:00-19:00; Sat 09:00-14:00, otherwise")
+
+    enter(desk, "Change: Open hours of Gate 1", "Remove: Row 1")
+    desk.sees("This replaces the hours Mon-Fri 07:00-19:00.", "dialog")
+    save(desk)
+    desk.sees("Gate 1\nOpen Sat 09:00-14:00")
+
+
+def test_a_holiday_is_entered_ahead_and_outlasts_a_hold(site: Site) -> None:
+    node, desk = site.node, site.desk
+    monday, tuesday, later, latest = (site.date(it) for it in (3, 4, 30, 41))
+    node.read("gate", "open", 1, *WEEKDAYS)
+    node.read("set", "admit", "all", *WEEKDAYS)
+    site.sign_in("operator")
+    desk.go_to("settings")
+    desk.sees("There are no holidays. On a holiday,")
+
+    desk.click("Add a holiday")
+    desk.sees("cannot go back to version 0.6.0", "dialog")
+    pick(desk, first=tuesday, last=monday)
+    name, text = complaint(desk)
+    assert (name, text.endswith("or a later day.")) == ("last", True)
+    check(desk, "holiday-form")
+    pick(desk, first=monday, last=tuesday)
+    node.read("set", "holidays", later)
+    desk.until("!document.querySelector('dialog .banner')", "the page has the other holiday")
+    save(desk)
+    desk.sees("Tue,")
+    desk.click("Add a holiday")
+    pick(desk, first=latest)
+    save(desk)
+    desk.sees("Thu,")
+    enter(desk, "Remove: Sun,", "Remove")
+    desk.sees("The holiday has been removed.", ".notices .is-good")
+    assert node.read("lot")["holidays"] == [
+        {"first": monday, "last": tuesday},
+        {"first": latest, "last": latest},
+    ]
+    check(desk, "holidays")
+
+    desk.click("Gates")
+    desk.sees("kim added the holiday ")
+    desk.sees("kim removed the holiday ")
+    assert "Today is a holiday" not in desk.text()
+    site.leap_to(3 * 24 + 10)
+    desk.sees("Your session has ended")
+    site.sign_in("attendant", "joe")
+    desk.sees("Today is a holiday.")
+    desk.sees("Closed to visitors.", ".count")
+    desk.sees("Timetable: normal until Wednesday, 07:00, then open", ".gate")
+    check(desk, "holiday-gates")
+    save(desk, "Hold open or close: Gate 1", "Hold open", duration="1")
+    assert site.meets("VAN66") == "admitted"
+    site.leap_to(3 * 24 + 12)
+    assert site.meets("VIS22") == "unknown_plate"

@@ -51,6 +51,7 @@
  * @property {number} [inside]
  * @property {string} [key]
  * @property {string | number} [new]
+ * @property {string | number | null} [old]
  * @property {number} [until_ms]
  * @property {string} [hours]
  * @property {number} [limit]
@@ -62,6 +63,7 @@
 /**
  * @typedef {{days: string, hours: string, zone: string}} WeeklyHours
  * @typedef {WeeklyHours & {value: "open" | "closed"}} GateHours
+ * @typedef {{first: string, last: string}} Holiday
  * @typedef {"default" | "person" | "timetable" | "clock"} Source
  */
 
@@ -94,7 +96,9 @@
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
  *   parts: CountParts, groups: Group[], limits: Limit[], time_zone?: string | null,
  *   admit: "all" | "known", admit_source: Source, admit_until: string | null,
- *   admit_hours: (WeeklyHours & {value: Lot["admit"]}) | null}} Lot
+ *   admit_hours: Lot["admit_timetable"][number] | null,
+ *   admit_timetable: (WeeklyHours & {value: Lot["admit"]})[], holidays: Holiday[],
+ *   is_holiday?: boolean, closed_to_visitors?: boolean, needs_version?: string | null}} Lot
  * @typedef {{device: string, type: string, address: string, node: string | null, state: string,
  *   time: string | null} & Reason} Device
  * @typedef {{code: string, text: string, remedy: string, severity: string, device: string | null,

@@ -84,11 +84,16 @@ export function office() {
 }
 
 /**
- * During an upgrade, the shared address may move to a node of 0.5.0 while the page is open.
+ * During an upgrade, the shared address may move to an older node while the page is open.
  * @param {Reads["office"]} answer
  */
 function withDefaults(answer) {
-  if (answer.lot) answer.lot.limits ??= [];
+  const { lot } = answer;
+  if (lot) {
+    lot.limits ??= [];
+    lot.holidays ??= [];
+    lot.admit_timetable ??= lot.admit_hours ? [lot.admit_hours] : [];
+  }
   for (const gate of answer.gates) {
     gate.timetable ??= [];
     gate.mode_source ??= gate.mode === "auto" ? "default" : "person";

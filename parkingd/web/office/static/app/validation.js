@@ -1,5 +1,6 @@
 /** Says which field of a form is wrong, in the language of the page instead of the browser's. */
 
+import { date, localMs } from "../text/format.js";
 import { t } from "../text/translate.js";
 
 /**
@@ -19,10 +20,12 @@ export function focusRefusedField(refused = "value") {
 }
 
 /** @param {HTMLInputElement} input */
-function complaint({ validity, type, min, max, minLength }) {
+function complaint({ validity, type, min, max, minLength, title }) {
   if (validity.valueMissing && !validity.badInput) return t("invalid.missing");
   if (validity.tooShort) return t("invalid.short", { count: minLength });
-  if (validity.patternMismatch) return t("invalid.pattern");
+  if (validity.patternMismatch) return title || t("invalid.pattern");
+  if (type === "date" && validity.rangeUnderflow)
+    return t("invalid.early", { date: date(localMs(min)) });
   if (type !== "number") return t(type.startsWith("date") ? "invalid.date" : "invalid.other");
   if (validity.rangeUnderflow) return t("invalid.low", { min: Number(min) });
   return validity.rangeOverflow ? t("invalid.high", { max: Number(max) }) : t("invalid.number");

@@ -11,6 +11,7 @@ import { actionButton, field, radio, reasonField } from "../widgets/controls.js"
 import { openDialog } from "../widgets/dialog.js";
 import { banner, card, loaded } from "../widgets/panels.js";
 import { groupsCard } from "./groups.js";
+import { holidaysCard } from "./holidays.js";
 import { settingsTable } from "./settings-table.js";
 import { admissionRow, timetableCard } from "./timetable.js";
 
@@ -127,7 +128,7 @@ function sections({ gates, lot }) {
     h(
       "div.stack",
       {},
-      lot && [timetableCard(gates), groupsCard(lot)],
+      lot && [timetableCard(gates), holidaysCard(lot.holidays), groupsCard(lot)],
       h("details.card", {}, h("summary", {}, t("settings.gate_names")), names),
     ),
   );

@@ -5,156 +5,178 @@ import { office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { gateName } from "../text/events.js";
-import { translatedDays, zoneName } from "../text/format.js";
-import { gateHoursText, hoursText } from "../text/hours.js";
+import { gateHoursText, hoursByMode, hoursText, TIMED_MODES } from "../text/hours.js";
 import { t } from "../text/translate.js";
-import { weeklyFields } from "../views/period-fields.js";
+import { exitWarning, gateNow } from "../views/gate-mode.js";
 import { button, radio, reasonField, select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner, card, table } from "../widgets/panels.js";
+import { HoursForm } from "./hours-form.js";
 import { changeColumn } from "./settings-table.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
-/** @typedef {import("../api/documents.js").WeeklyHours} WeeklyHours */
-/** @typedef {import("../api/documents.js").GateHours & {gate: number}} Row */
+/** @typedef {import("../api/documents.js").Lot} Lot */
+/** @typedef {import("../text/hours.js").ModeHours} ModeHours */
 /** @typedef {import("../app/state.js").Values} Values */
 
-const MODES = /** @type {const} */ (["open", "closed"]);
-const ALL_DAY = "00:00-24:00";
 const ADMISSIONS = /** @type {const} */ (["all", "known"]);
 
 /** @param {Gate[]} gates */
 export function timetableCard(gates) {
-  const rows = gates.flatMap(({ gate, timetable }) => timetable.map((it) => ({ ...it, gate })));
-  const cell = (/** @type {Row} */ row) => [gateName(row.gate), h("small", {}, gateHoursText(row))];
-  const columns = [{ title: t("inside.gate"), cell }, changeColumn(rowTitle, openChangeDialog)];
+  const entries = gates.flatMap(hoursByMode);
+  const cell = (/** @type {ModeHours} */ it) => [
+    gateName(it.gate),
+    h("small", {}, gateHoursText(it)),
+  ];
+  const columns = [{ title: t("inside.gate"), cell }, changeColumn(titleOf, openChangeDialog)];
   return card(
     t("timetable.title"),
     button(t("timetable.add"), () => openAddDialog(gates)),
-    rows.length > 0 ? table(columns, rows, rowTitle) : h("p.soft", {}, t("timetable.none")),
+    entries.length > 0 ? table(columns, entries, titleOf) : h("p.soft", {}, t("timetable.none")),
   );
 }
 
 /**
  * The setting `admit` with its hours. They share a dialog, because one request writes both.
- * @param {import("../api/documents.js").Lot} lot
+ * @param {Lot} lot
  * @returns {import("./settings-table.js").SettingRow}
  */
 export function admissionRow(lot) {
-  const { admit, admit_hours: weekly } = lot;
   return {
     title: t("setting.admit"),
     hint: t("setting.admit.hint"),
-    shown: weekly
-      ? t(`admit.${weekly.value}.within`, { hours: hoursText(weekly) })
-      : t(`choice.admit.${admit}`),
+    shown: admissionText(lot),
     open: () => openAdmissionDialog(lot),
   };
 }
 
-/** @param {import("../api/documents.js").Lot} lot */
-function openAdmissionDialog({ admit, admit_hours: weekly }) {
-  const current = weekly ? `${weekly.value} weekly` : admit;
+/** @param {Lot} lot */
+function admissionText({ admit, admit_timetable: rows }) {
+  if (!rows[0]) return t(`choice.admit.${admit}`);
+  return t(`admit.${rows[0].value}.within`, { hours: hoursText(rows) });
+}
+
+/**
+ * The choice of the admission dialog that is in effect.
+ * @param {Lot} lot
+ */
+function ruleOf({ admit, admit_timetable: [row] }) {
+  return row ? `${row.value} weekly` : admit;
+}
+
+/** @param {Lot} opened */
+function openAdmissionDialog(opened) {
+  const initial = ruleOf(opened);
+  const form = new HoursForm();
   openDialog({
     title: t("setting.admit"),
-    body: (typed) => [
-      h("p.soft", {}, t("setting.admit.hint")),
-      ADMISSIONS.map((it) => radio(t(`choice.admit.${it}`), "rule", it, current)),
-      ADMISSIONS.map((it) =>
-        radio(t(`admit.${it}.weekly`), "rule", `${it} weekly`, current, t(`admit.${it}.otherwise`)),
-      ),
-      (typed.rule ?? current).endsWith("weekly")
-        ? hoursFields(typed, weekly)
-        : weekly && banner("warn", t("hours.removes", { hours: hoursText(weekly) })),
-      reasonField(),
-    ],
-    submit: (typed) => {
-      const [value, isWeekly] = (typed.rule ?? current).split(" ");
-      const hours = isWeekly && hoursArguments(typed);
-      return save("set_admit", { admit: value, ...hours }, typed);
+    body: ({ rule = initial, ...typed }) => {
+      const lot = office().value?.lot ?? opened;
+      const stored = lot.admit_timetable;
+      return [
+        h("p.soft", {}, t("setting.admit.hint")),
+        ADMISSIONS.map((it) => radio(t(`choice.admit.${it}`), "rule", it, initial)),
+        ADMISSIONS.map((it) =>
+          radio(
+            t(`admit.${it}.weekly`),
+            "rule",
+            `${it} weekly`,
+            initial,
+            t(`admit.${it}.otherwise`),
+          ),
+        ),
+        rule.endsWith("weekly") && form.fields("admit", stored),
+        rule === ruleOf(lot)
+          ? form.replacedWarning(stored, typed)
+          : banner("warn", t("admit.replaces", { setting: admissionText(lot) })),
+        reasonField(),
+      ];
+    },
+    submit: ({ rule = initial, ...typed }) => {
+      const [admit, isWeekly] = rule.split(" ");
+      const send = (hours = {}) => save("set_admit", { admit, ...hours }, typed);
+      return isWeekly ? form.submit(typed, send) : send();
     },
   });
 }
 
-/** @param {Row} row */
-function rowTitle({ gate, value }) {
-  return t(`timetable.${value}.of`, { gate: gateName(gate) });
+/** @param {ModeHours} entry */
+function titleOf({ gate, mode }) {
+  return t(`timetable.${mode}.of`, { gate: gateName(gate) });
 }
 
 /** @param {Gate[]} gates */
 function openAddDialog(gates) {
   /** @type {[string, string][]} */
   const names = gates.map(({ gate }) => [`${gate}`, gateName(gate)]);
+  const form = new HoursForm({ startsWithNewRow: true });
   openDialog({
     title: t("timetable.add"),
-    body: ({ gate = "1", mode = "open", ...typed }) => {
-      const chosen = office().value?.gates.find((it) => it.gate === Number(gate));
-      const replaced = chosen?.timetable.find(({ value }) => value === mode);
-      return [
-        MODES.map((it) => radio(t(`mode.${it}`), "mode", it, "open", t(`mode.${it}.hint`))),
-        select(t("inside.gate"), "gate", names),
-        hoursFields(typed),
-        replaced && banner("warn", t("hours.replaces", { hours: hoursText(replaced) })),
-        reasonField(),
-      ];
-    },
+    body: ({ gate = "1", mode = "open", ...typed }) => [
+      TIMED_MODES.map((it) => radio(t(`mode.${it}`), "mode", it, "open", t(`mode.${it}.hint`))),
+      select(t("inside.gate"), "gate", names),
+      gateFields(form, Number(gate), mode, typed),
+    ],
     submit: ({ gate, mode, ...typed }) =>
-      save("set_timetable", { gate: Number(gate), mode, ...hoursArguments(typed) }, typed),
+      form.submit(typed, (hours) =>
+        save("set_timetable", { gate: Number(gate), mode, ...hours }, typed),
+      ),
   });
 }
 
-/** @param {Row} row */
-function openChangeDialog(row) {
-  const { gate, value: mode } = row;
+/** @param {ModeHours} entry */
+function openChangeDialog(entry) {
+  const { gate, mode } = entry;
+  const form = new HoursForm();
   openDialog({
-    title: rowTitle(row),
+    title: titleOf(entry),
     body: (typed) => [
       h("p.soft", {}, t(`mode.${mode}.hint`)),
-      hoursFields(typed, row),
-      reasonField(),
-      button(t("timetable.remove"), () => openRemoveDialog(row), { class: "link bad" }),
+      gateFields(form, gate, mode, typed),
+      button(t("timetable.remove"), () => openRemoveDialog(entry), { class: "link bad" }),
     ],
-    submit: (typed) => save("set_timetable", { gate, mode, ...hoursArguments(typed) }, typed),
+    submit: (typed) =>
+      form.submit(typed, (hours) => save("set_timetable", { gate, mode, ...hours }, typed)),
   });
 }
 
-/** @param {Row} row */
-function openRemoveDialog(row) {
-  const { gate, value: mode } = row;
+/** @param {ModeHours} entry */
+function openRemoveDialog(entry) {
+  const { gate, mode } = entry;
   openDialog({
-    title: rowTitle(row),
+    title: titleOf(entry),
     style: "danger",
-    body: () => [h("p", {}, t("hours.removes", { hours: hoursText(row) })), reasonField()],
+    body: () => [
+      h("p", {}, t("hours.removes", { hours: hoursText(storedRows(gate, mode)) })),
+      reasonField(),
+    ],
     confirm: t("form.remove"),
     submit: (typed) => save("set_timetable", { gate, mode, hours: "none" }, typed),
   });
 }
 
 /**
- * The days and the hours, of which one must be given. Stored hours keep their time zone, unless
- * the person chooses that of the page.
+ * @param {HoursForm} form
+ * @param {number} gate
+ * @param {string} mode
  * @param {Values} typed
- * @param {WeeklyHours | null} [stored]
  */
-function hoursFields(typed, stored) {
-  const zone = stored?.zone || zoneName();
-  /** @type {[string, string][]} */
-  const zones = [zone, zoneName()].map((it) => [it, it]);
-  const initial = {
-    days: translatedDays(stored?.days),
-    hours: stored && !stored.days ? stored.hours || ALL_DAY : (stored?.hours ?? ""),
-  };
-  const needsHours = !(typed.days ?? initial.days).trim();
+function gateFields(form, gate, mode, typed) {
+  const stored = storedRows(gate, mode);
   return [
-    h("div.pair", {}, weeklyFields(initial, typed.zone ?? zone, needsHours)),
-    zone !== zoneName() && select(t("setting.time-zone"), "zone", zones),
-    h("p.soft.small", { key: "hours" }, t("hours.hint")),
+    form.fields(`${gate} ${mode}`, stored),
+    form.replacedWarning(stored, typed),
+    mode === "closed" && exitWarning(gate),
+    reasonField(),
   ];
 }
 
-/** @param {Values} typed */
-function hoursArguments({ days, hours, zone = zoneName() }) {
-  return { days, hours: hours || ALL_DAY, zone };
+/**
+ * @param {number} gate
+ * @param {string} mode
+ */
+function storedRows(gate, mode) {
+  return gateNow(gate)?.timetable.filter(({ value }) => value === mode) ?? [];
 }
 
 /**

@@ -2,7 +2,8 @@
 
 import { office, session } from "../api/queries.js";
 import { dayOrMoment, duration, moment, translatedDays } from "./format.js";
-import { loggedHoursText } from "./hours.js";
+import { holidaysChangeText } from "./holidays.js";
+import { translatedHours } from "./hours.js";
 import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
@@ -244,12 +245,13 @@ export function changeText(event) {
 }
 
 /**
- * The change of a gate's mode, or of something that follows weekly hours.
+ * The change of a gate's mode, of the holidays, or of something that follows weekly hours.
  * @param {JournalEvent} event
  */
-function timeChange({ key = "", new: value, hours, until_ms: until }) {
+function timeChange({ key = "", new: value, old, hours, until_ms: until }) {
+  if (key === "holidays") return holidaysChangeText(`${value}`, old?.toString());
   if (key === "admit" && hours)
-    return lookUp(`change.admit.${value}`, { hours: loggedHoursText(hours) });
+    return lookUp(`change.admit.${value}`, { hours: translatedHours(hours) });
   const [, kind, number] = key.match(/^(gate|open-hours|closed-hours)-?(\d+)$/) ?? [];
   if (!kind) return undefined;
   const name = gateName(Number(number));
@@ -257,7 +259,7 @@ function timeChange({ key = "", new: value, hours, until_ms: until }) {
     return lookUp(`change.mode.${value}.until`, { gate: name, until: moment(until) });
   if (kind === "gate") return lookUp(`change.mode.${value}`, { gate: name });
   if (value === "none") return lookUp(`change.${kind}.none`, { gate: name });
-  return lookUp(`change.${kind}`, { gate: name, hours: loggedHoursText(`${value}`) });
+  return lookUp(`change.${kind}`, { gate: name, hours: translatedHours(`${value}`) });
 }
 
 /** @param {JournalEvent} event */

@@ -7,6 +7,8 @@
 
 import { h } from "../app/dom.js";
 import { state } from "../app/state.js";
+import { translatedHolidays } from "./holidays.js";
+import { translatedHours } from "./hours.js";
 import { lookUp, t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").Remark} Remark */
@@ -22,7 +24,13 @@ export function sentence(text) {
 
 /** @param {Remark | undefined} remark */
 export function translated(remark) {
-  return remark && lookUp(`remark.${remark.code}`, remark.values);
+  if (!remark) return undefined;
+  const { days, dates } = remark.values ?? {};
+  return lookUp(`remark.${remark.code}`, {
+    ...remark.values,
+    days: days && translatedHours(`${days}`),
+    dates: dates && translatedHolidays(`${dates}`),
+  });
 }
 
 /**

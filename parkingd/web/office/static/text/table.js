@@ -2,6 +2,7 @@
 
 import { FRAME } from "./tables/frame.js";
 import { GATES } from "./tables/gates.js";
+import { HOLIDAYS } from "./tables/holidays.js";
 import { NOTIFICATIONS } from "./tables/notifications.js";
 import { PLATES } from "./tables/plates.js";
 import { PROBLEMS } from "./tables/problems.js";
@@ -17,6 +18,7 @@ export const TEXTS = {
   ...FRAME,
   ...GATES,
   ...TIMETABLE,
+  ...HOLIDAYS,
   ...PLATES,
   ...REPORTS,
   ...SETUP,

@@ -18,14 +18,20 @@ const UNFOLDED_GROUPS_MAX = 6;
 
 /** @param {Lot} lot */
 export function countCard(lot) {
-  const { inside, spaces, parts } = lot;
+  const { inside, spaces, parts, closed_to_visitors: isClosed } = lot;
   const free = lot.free_for_all ?? lot.free;
+  const tone = free === 0 ? "bad" : isClosed && "soft";
   const { reserved } = parts;
   const share = (/** @type {number} */ cars) => `${Math.min(100, (100 * cars) / spaces)}%`;
   return h(
     "section.card.stack.count",
     { "aria-label": t("count.title") },
-    h("p.free", { class: free === 0 && "bad" }, h("b", {}, number(free)), ` ${t("count.free")}`),
+    h(
+      "div",
+      {},
+      h("p.free", { class: tone }, h("b", {}, number(free)), ` ${t("count.free")}`),
+      isClosed && h("p", {}, h("b", {}, t("count.no_visitors")), ` ${t("count.no_visitors.hint")}`),
+    ),
     h(
       "svg.meter",
       { "aria-hidden": true },

@@ -2,15 +2,16 @@
 
 import { GATE_MODES } from "../api/choices.js";
 import { change } from "../api/client.js";
-import { nowMs } from "../api/queries.js";
+import { nowMs, office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { gateName } from "../text/events.js";
 import { localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
-import { gateHoursText } from "../text/hours.js";
+import { gateHoursText, hoursByMode } from "../text/hours.js";
 import { t } from "../text/translate.js";
 import { actionButton, field, radio, reasonField, select, withFirst } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
+import { banner } from "../widgets/panels.js";
 import { blocksAt } from "./gate-actions.js";
 import { endOfDayMs } from "./period-fields.js";
 
@@ -62,18 +63,34 @@ export function openModeDialog(gate) {
   const isOverridden = gate.mode_source === "person";
   const current = isOverridden ? gate.mode : usual;
   const hint = (/** @type {Choice} */ mode) => {
-    if (mode === "timetable") return gate.timetable.map(gateHoursText).join("; ");
-    return t(mode === "auto" && usual === "timetable" ? "mode.holiday.hint" : `mode.${mode}.hint`);
+    if (mode === "timetable") return hoursByMode(gate).map(gateHoursText).join(" · ");
+    return t(mode === "auto" && usual === "timetable" ? "mode.pause.hint" : `mode.${mode}.hint`);
   };
   const radios = [...new Set([usual, ...MODES])].map((mode) =>
     radio(t(`mode.${mode}`), "mode", mode, current, hint(mode)),
   );
+  // Until the person edits the end, each mode proposes its own.
+  let isEndEdited = false;
+  const oninput = () => {
+    isEndEdited = true;
+  };
   openDialog({
     title: gateName(gate.gate),
     body: ({ mode = current, duration }) => [
       radios,
       mode === "open" && blocksAt(gate.gate),
-      mode !== usual && endFields(isOverridden ? gate.mode_until : null, duration, mode === "auto"),
+      mode === "closed" && exitWarning(gate.gate),
+      mode !== usual &&
+        h(
+          "div.stack",
+          { key: "end", oninput },
+          endFields(
+            isOverridden && mode === gate.mode ? gate.mode_until : null,
+            isEndEdited ? duration : undefined,
+            mode === "auto",
+          ),
+        ),
+      replacedWarning(gateNow(gate.gate) ?? gate, mode),
       reasonField(),
     ],
     submit: (values) =>
@@ -82,6 +99,40 @@ export function openModeDialog(gate) {
         reason: values.reason || null,
       }),
   });
+}
+
+/**
+ * The gate as it is now. Somebody else may change it while a dialog is open.
+ * @param {number} number
+ */
+export function gateNow(number) {
+  return office().value?.gates.find(({ gate }) => gate === number);
+}
+
+/**
+ * Says that closing this gate stops no car from leaving, unless it is known to be only an entrance.
+ * @param {number} gate
+ */
+export function exitWarning(gate) {
+  return gateNow(gate)?.direction !== "in" && banner("warn", t("remark.cars_still_leave"));
+}
+
+/**
+ * Names the mode that a person has set, which the chosen one replaces.
+ * @param {Gate} gate
+ * @param {string} chosen
+ */
+function replacedWarning(gate, chosen) {
+  const { mode, mode_source: source, mode_until: until } = gate;
+  if (source !== "person") return null;
+  const end = until
+    ? t("mode.replaces.until", { until: moment(until) })
+    : t("mode.replaces.no_end");
+  const isOtherMode = chosen !== mode && chosen !== usualChoice(gate);
+  return banner("warn", [
+    t(`mode.${mode}.replaces`, { end }),
+    isOtherMode && ` ${t("mode.no_return")}`,
+  ]);
 }
 
 /**

@@ -44,6 +44,7 @@ export function gatesView() {
     loaded(office(), ({ lot, gates, changes }) =>
       lot
         ? [
+            lot.is_holiday && holidayNote(),
             admissionNote(lot),
             h("div.gates", {}, gates.map(gateCard)),
             h("div.overview", {}, countCard(lot), dayCard(lot.spaces), changesCard(changes)),
@@ -53,12 +54,17 @@ export function gatesView() {
   ];
 }
 
+function holidayNote() {
+  const text = [h("b", {}, t("holidays.today")), ` ${t("holidays.today.hint")}`];
+  return h("p.holiday", { key: "holiday" }, icon("calendar"), " ", text);
+}
+
 /**
  * Who may come in now, if that depends on the time.
  * @param {import("../api/documents.js").Lot} lot
  */
-function admissionNote({ admit, admit_hours: weekly, admit_source: source, admit_until: until }) {
-  if (!weekly) return null;
+function admissionNote({ admit, admit_timetable: rows, admit_source: source, admit_until: until }) {
+  if (rows.length === 0) return null;
   const text = until
     ? t(`admit.${admit}.until`, { until: moment(until) })
     : t(`admit.${admit}.now`);

@@ -9,6 +9,7 @@ import { choice, field } from "../widgets/controls.js";
 import { banner } from "../widgets/panels.js";
 
 /** @typedef {import("../text/periods.js").Period} Period */
+/** @typedef {import("../app/dom.js").Attributes} Attributes */
 /** @typedef {import("../app/state.js").Values} Values */
 
 /**
@@ -74,31 +75,33 @@ export function periodFields(initial, typed, zone, needsStart = false) {
       "details",
       { open: Boolean(initial.days || initial.hours || initial.permit) },
       h("summary", {}, t("plates.terms")),
-      h("div.pair", {}, weeklyFields(initial, zone), field(t("plates.permit"), input("permit"))),
+      h(
+        "div.pair",
+        {},
+        weeklyFields(initial, { hint: t("plates.zone", { zone: zone || zoneName() }) }),
+        field(t("plates.permit"), input("permit")),
+      ),
     ),
   ];
 }
 
 /**
  * @param {Values} initial
- * @param {string} [zone]
+ * @param {{days?: Attributes, hours?: Attributes, hint?: string}} more The hint is for the hours.
  */
-export function weeklyFields({ days, hours }, zone, needsHours = false) {
+export function weeklyFields({ days, hours }, more) {
+  const suchAs = (/** @type {string} */ example) => t("hours.example", { example });
   return [
     field(t("plates.days"), {
       name: "days",
       value: days,
-      placeholder: t("hours.example", { example: translatedDays("mon-fri") }),
+      placeholder: suchAs(translatedDays("mon-fri")),
+      ...more.days,
     }),
     field(
       t("plates.hours"),
-      {
-        name: "hours",
-        value: hours,
-        placeholder: t("hours.example", { example: "8-18:30" }),
-        required: needsHours,
-      },
-      t("plates.zone", { zone: zone || zoneName() }),
+      { name: "hours", value: hours, placeholder: suchAs("8-18:30"), ...more.hours },
+      more.hint,
     ),
   ];
 }

@@ -6,6 +6,7 @@ const PATHS = {
   add: "M12 5v14M5 12h14",
   back: "M15 5l-7 7 7 7",
   bell: "M4 18c4-4 0-14 8-14s4 10 8 14zM10 21h4",
+  calendar: "M4 6h16v15H4zM4 11h16M8 3v4M16 3v4",
   chart: "M5 20v-8M12 20V4M19 20v-11",
   check: "M4 13l5 5L20 6",
   cross: "M6 6l12 12M18 6L6 18",

@@ -79,9 +79,9 @@ export const GATES = {
     de: "Zeitplan von {name} ausgesetzt seit {since}",
   },
   "mode.auto.back": { en: "Back to normal", de: "Beenden" },
-  "mode.holiday.hint": {
-    en: "The rules decide about each car, without this gate’s timetable. For a holiday, for example.",
-    de: "Die Regeln entscheiden über jedes Fahrzeug, ohne den Zeitplan dieser Schranke. Etwa für einen Feiertag.",
+  "mode.pause.hint": {
+    en: "The rules decide about each car, without this gate’s timetable.",
+    de: "Die Regeln entscheiden über jedes Fahrzeug, ohne den Zeitplan dieser Schranke.",
   },
   "mode.timetable": { en: "Follow the timetable", de: "Nach Zeitplan" },
   "mode.timetable.done": { en: "{gate} follows its timetable.", de: "{gate} folgt dem Zeitplan." },
@@ -93,6 +93,21 @@ export const GATES = {
   "mode.choose_end": { en: "Until a date and time", de: "Bis zu einem Zeitpunkt" },
   "mode.end": { en: "End", de: "Ende" },
   "mode.until": { en: "Until {until}", de: "Bis {until}" },
+  "mode.open.replaces": {
+    en: "This replaces the present hold, which {end}.",
+    de: "Das ersetzt die laufende Daueröffnung, die {end}.",
+  },
+  "mode.closed.replaces": {
+    en: "This replaces the present closure, which {end}.",
+    de: "Das ersetzt die laufende Sperrung, die {end}.",
+  },
+  "mode.auto.replaces": {
+    en: "This replaces the pause of the timetable, which {end}.",
+    de: "Das ersetzt die Pause des Zeitplans, die {end}.",
+  },
+  "mode.replaces.until": { en: "lasts until {until}", de: "bis {until} gilt" },
+  "mode.replaces.no_end": { en: "has no end", de: "unbefristet gilt" },
+  "mode.no_return": { en: "It does not return afterwards.", de: "Sie gilt danach nicht wieder." },
 
   // What happened to a car
   "event.admitted": { en: "Admitted", de: "Eingelassen" },
@@ -307,6 +322,11 @@ export const GATES = {
   // The count
   "count.title": { en: "Free spaces", de: "Freie Plätze" },
   "count.free": { en: "free", de: "frei" },
+  "count.no_visitors": { en: "Closed to visitors.", de: "Für Besucher geschlossen." },
+  "count.no_visitors.hint": {
+    en: "Signs show no spaces.",
+    de: "Anzeigen nennen keine freien Plätze.",
+  },
   "count.inside": {
     en: "{count} car on {spaces} spaces|{count} cars on {spaces} spaces",
     de: "{count} Fahrzeug auf {spaces} Plätzen|{count} Fahrzeuge auf {spaces} Plätzen",

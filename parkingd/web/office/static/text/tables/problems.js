@@ -7,6 +7,10 @@ export const PROBLEMS = {
   "invalid.short": { en: "At least {count} characters.", de: "Mindestens {count} Zeichen." },
   "invalid.pattern": { en: "This spelling is not valid.", de: "Diese Schreibweise ist ungültig." },
   "invalid.date": { en: "This date is not possible.", de: "Dieses Datum ist nicht möglich." },
+  "invalid.early": {
+    en: "Choose {date} or a later day.",
+    de: "Wählen Sie den {date} oder später.",
+  },
   "invalid.number": { en: "Enter a whole number.", de: "Geben Sie eine ganze Zahl ein." },
   "invalid.low": { en: "At least {min}.", de: "Mindestens {min}." },
   "invalid.high": { en: "At most {max}.", de: "Höchstens {max}." },
@@ -70,6 +74,10 @@ export const PROBLEMS = {
   "error.still_inside": {
     en: "The car is inside, and must leave first.",
     de: "Das Fahrzeug parkt noch und muss erst ausfahren.",
+  },
+  "error.not_current": {
+    en: "Somebody else has just changed this, so nothing was saved. Check it, and try again.",
+    de: "Jemand hat das gerade geändert, daher wurde nichts gespeichert. Prüfen Sie es, und versuchen Sie es erneut.",
   },
   "error.not_listed": {
     en: "The plate is no longer on the list.",

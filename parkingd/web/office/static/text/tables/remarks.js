@@ -401,6 +401,54 @@ export const REMARKS = {
     en: "The timetables keep their time zone until you change it in their forms.",
     de: "Die Zeitpläne behalten ihre Zeitzone, bis Sie sie im jeweiligen Formular ändern.",
   },
+  "remark.cars_still_leave": {
+    en: "Cars still leave through a closed gate. Closing only keeps cars out.",
+    de: "Durch eine gesperrte Schranke fahren Fahrzeuge weiter aus. Gesperrt ist nur die Einfahrt.",
+  },
+  "remark.mode_replaced": {
+    en: "The earlier setting of the gate would have lasted longer, and does not return.",
+    de: "Die frühere Einstellung der Schranke hätte länger gegolten und gilt danach nicht wieder.",
+  },
+  "remark.days_replaced": {
+    en: "These days no longer have hours: {days}.",
+    de: "Diese Tage haben keine Zeiten mehr: {days}.",
+  },
+  "remark.days_overlap": {
+    en: "Several rows name the same days ({days}), so the hours of all of them apply.",
+    de: "Mehrere Zeilen nennen dieselben Tage ({days}), daher gelten alle ihre Zeiten.",
+  },
+  "remark.too_many_hours": {
+    en: "There are too many rows or hours. Put days with the same hours into one row.",
+    de: "Das sind zu viele Zeilen oder Zeiten. Fassen Sie Tage mit gleichen Zeiten in einer Zeile zusammen.",
+  },
+  "remark.invalid_holidays": {
+    en: "These dates are not possible.",
+    de: "Diese Datumsangaben sind nicht möglich.",
+  },
+  "remark.too_many_holidays": {
+    en: "At most {max} dates are possible, and a holiday of several days counts as two. Add this one when others have passed.",
+    de: "Höchstens {max} Daten sind möglich, ein Zeitraum zählt doppelt. Tragen Sie diesen Feiertag ein, wenn andere vorbei sind.",
+  },
+  "remark.holidays_all_past": {
+    en: "These dates have passed.",
+    de: "Diese Tage sind schon vorbei.",
+  },
+  "remark.holidays_past": {
+    en: "Omitted, because they have passed: {dates}.",
+    de: "Nicht eingetragen, weil schon vorbei: {dates}.",
+  },
+  "remark.holidays_removed": {
+    en: "No longer holidays: {dates}.",
+    de: "Keine Feiertage mehr: {dates}.",
+  },
+  "remark.holidays_unused": {
+    en: "Holidays have no effect until “Who may come in” has hours, or a gate has open hours.",
+    de: "Feiertage wirken erst, wenn „Wer einfahren darf“ Zeiten oder eine Schranke Öffnungszeiten hat.",
+  },
+  "remark.way_back_closed": {
+    en: "The car park can now go back to version {version} only from an earlier backup.",
+    de: "Die Anlage kann jetzt nur noch mit einer älteren Sicherung zu Version {version} zurück.",
+  },
   "remark.unusable_url": {
     en: "This URL cannot be used.",
     de: "Diese URL ist nicht verwendbar.",

@@ -2,6 +2,9 @@
 
 export const TIMETABLE = {
   "hours.daily": { en: "daily", de: "täglich" },
+  "hours.all_day": { en: "all day", de: "ganztags" },
+  "hours.row": { en: "Row {number}", de: "Zeile {number}" },
+  "hours.add_row": { en: "Add other days", de: "Weitere Tage" },
   "hours.example": { en: "such as {example}", de: "z. B. {example}" },
   "hours.hint": {
     en: "Without days: every day. Without hours: all day. A night, such as 22-6, belongs to the day on which it begins.",
@@ -14,6 +17,14 @@ export const TIMETABLE = {
   "hours.replaces": {
     en: "This replaces the hours {hours}.",
     de: "Die Zeiten {hours} werden ersetzt.",
+  },
+  "way_back.rows": {
+    en: "Once you save several rows, the car park cannot go back to version {version}, except from an earlier backup.",
+    de: "Sobald Sie mehrere Zeilen speichern, kann die Anlage nur noch mit einer älteren Sicherung zu Version {version} zurück.",
+  },
+  "way_back.holidays": {
+    en: "Once you save a holiday, the car park cannot go back to version {version}, except from an earlier backup.",
+    de: "Sobald Sie einen Feiertag speichern, kann die Anlage nur noch mit einer älteren Sicherung zu Version {version} zurück.",
   },
 
   // Gates
@@ -42,6 +53,10 @@ export const TIMETABLE = {
   },
 
   // Admission
+  "admit.replaces": {
+    en: "This replaces the setting “{setting}”.",
+    de: "Die Einstellung „{setting}“ wird ersetzt.",
+  },
   "admit.all.weekly": { en: "Everybody at certain hours", de: "Zu bestimmten Zeiten alle" },
   "admit.all.otherwise": {
     en: "At other times, only known plates.",
