@@ -7,10 +7,9 @@ from datetime import date, timedelta
 import pytest
 
 from tests.support.scripted import Stage
-from tests.support.timetables import BERLIN, MONDAY, do, leap, set_hours
+from tests.support.timetables import BERLIN, MONDAY, cut_power, do, leap, reasons, set_hours
 from tests.support.watching import rows
 from tests.unit.carpark.device_status.settings import apply
-from tests.unit.carpark.operator.test_timetables import cut_power, reasons
 
 pytestmark = pytest.mark.slow
 

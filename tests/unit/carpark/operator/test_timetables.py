@@ -17,17 +17,22 @@ from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.sim.models.timetable_reference import wall_ms
 from tests.support.nights import switch_on
 from tests.support.scripted import Stage
-from tests.support.timetables import BERLIN, HOUR_MS, MONDAY, do, leap, set_hours
+from tests.support.timetables import (
+    BERLIN,
+    HOUR_MS,
+    MONDAY,
+    cut_power,
+    do,
+    leap,
+    reasons,
+    set_hours,
+)
 from tests.support.watching import rows, warns
 from tests.unit.carpark.health.car_park import A, B, CarPark
 from tests.unit.carpark.lanes.relay import lane
 from tests.unit.carpark.lanes.site import YARD, Site
 
 pytestmark = pytest.mark.slow
-
-
-def reasons(box, *plates):
-    return [do(box, "enter", plate=it, gate=1)["reason"] for it in plates]
 
 
 def yard(*names):
@@ -45,15 +50,6 @@ def yard(*names):
     do(boxes[0], "set_admit", admit="known")
     set_hours(boxes[0], "open", "7-19")
     return relay, boxes
-
-
-def cut_power(boxes, until, *skews_ms, is_unset=False):
-    for box, skew_ms in zip(boxes, skews_ms, strict=True):
-        box.stop()
-        box.skew_ms = skew_ms
-        box.settings = replace(box.settings, is_clock_set=False if is_unset and skew_ms else None)
-    leap(boxes[0], until, 0)
-    switch_on(boxes, 0)
 
 
 def is_suspended(box):
