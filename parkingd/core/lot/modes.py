@@ -137,9 +137,11 @@ class Modes:
         if gate == ADMISSION:
             return _of_admission(stored.get(ADMIT, ALL), self.calendar)
         hours = (stored.get(hours_key(it, gate), AUTO) for it in (CLOSED, OPEN))
-        weekly = (it for rows in map(hours_in, hours) for it in rows if it.value in (CLOSED, OPEN))
+        weekly = [it for rows in map(hours_in, hours) for it in rows if it.value in (CLOSED, OPEN)]
         hold = Hold.of(stored.get(gate_key(gate), AUTO))
-        return Timetable(hold, tuple(weekly), calendar=self.calendar)
+        # A gate that is always closed would search around every holiday for its next change.
+        calendar = self.calendar if any(it.value == OPEN for it in weekly) else Calendar()
+        return Timetable(hold, tuple(weekly), calendar=calendar)
 
     def after_write(self, gate: int, key: str, stored: str) -> Timetable:
         """The timetable that this gate has once one of its registers has this value."""
