@@ -245,6 +245,7 @@ def test_the_response_of_every_path_fits_the_openapi_document(
         "device_check": {"gate": 4},
         "pulse_gate": {"gate": 4},
         "set_timetable": {"gate": 3, "mode": "closed", "hours": "22-6"},
+        "set_holidays": {"holidays": "2099-12-24"},
         "set_group_spaces": {"spaces": 5},
         "token_adopt": {"file": "lane 0123456789abcdef"},
         **{name: {"name": "anna"} for name in ("user_add", "user_link", "user_remove")},

@@ -28,7 +28,7 @@ TABLE = {
     "operator": """
         import_rows remove_all forget_plate set_spaces set_group_spaces set_gates set_almost_full
         set_limit
-        set_timetable
+        set_timetable set_holidays
         set_full name_gate devices_apply devices_export device_check invite join forget_member leave
         notify_add notify_test notify_remove
         tokens token_add token_adopt token_remove users user_add user_link user_remove
