@@ -37,6 +37,7 @@ from parkingd.storage.disk.data_dir import FS_IOC_GETVERSION, DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.state.database import Database
+from parkingd.storage.state.database_format import FORMAT
 from parkingd.storage.store import SqliteStore
 from tests.support.polling import TIMEOUT_S, until
 from tests.support.programs import program_or_skip
@@ -666,7 +667,7 @@ def test_a_locked_database_is_an_error_and_not_corruption(
     assert started(path).replica == before.replica
 
 
-@pytest.mark.parametrize("number", [5, 999, 2**31 - 1])
+@pytest.mark.parametrize("number", [FORMAT + 1, 999, 2**31 - 1])
 def test_a_newer_format_is_refused_and_left_alone(tmp_path: Path, number: int) -> None:
     path = tmp_path / "n"
     started(path)
