@@ -104,9 +104,19 @@ def misassigned_gates(cluster: Cluster, lists: dict[str, GateList]) -> str | Non
         if len(lists[name].items) != len(first.items):
             return f"{name} shows {len(lists[name].items)} gates, {names[0]} {len(first.items)}"
     gate_counts = {name: sum(row.owner == name for row in first.items) for name in names}
-    if max(gate_counts.values()) - min(gate_counts.values()) > 1:
+    receiving = [gate_counts[name] for name in names if not _is_held_off(cluster, name)]
+    if receiving and max(gate_counts.values()) - min(receiving) > 1:
         return f"the gates are distributed unfairly: {gate_counts}"
     return None
+
+
+def _is_held_off(cluster: Cluster, name: str) -> bool:
+    """Whether a peer gives this node no gate yet, because its disk has stalled repeatedly."""
+    return any(
+        it.node._gates.disk_stalls.is_held_off(name, it.clock.now(cluster.time_ms).mono_ms)
+        for it in cluster.machines
+        if it.node is not None and it.name != name
+    )
 
 
 def vector_text(node: Node) -> str:
