@@ -186,8 +186,8 @@ class GroupReplay:
             yield
         for exit_ in self._unmatched:
             pairing.add(exit_)
+            pairing.update()  # One update for all exits would be a long step.
             yield
-        pairing.update()
         for visit, exit_ in pairing.exit_of.items():
             stay_of[visit].ended_ms = exit_.end
 
