@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from parkingd.carpark.operator.mode_settings import extended, write_timetable
 from parkingd.core.lot.holidays import DATES_MAX, NO_HOLIDAYS, Holidays
 from parkingd.core.lot.modes import ADMISSION, Modes
-from parkingd.core.lot.registers import HOLIDAYS, OPEN
+from parkingd.core.lot.registers import HOLIDAYS, KNOWN, OPEN
+from parkingd.core.lot.timetables import Hold
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import date_text
@@ -54,7 +55,15 @@ def _warnings(modes: Modes, removed: Holidays, past: Holidays) -> Iterator[str]:
     if past.periods:
         text = f"these dates have passed, and are omitted: {past.text}"
         yield Coded(text, "holidays_past", dates=past.text)
-    has_open_hours = any(modes.timetable(it).rows_of(OPEN) for it in modes.timed)
-    if not has_open_hours and ADMISSION not in modes.timed:
+    admission = modes.timetable(ADMISSION)
+    if admission.weekly:
+        return
+    if not any(modes.timetable(it).rows_of(OPEN) for it in modes.timed):
         text = "holidays have no effect until admission has hours, or a gate has open hours"
         yield Coded(text, "holidays_unused")
+    elif admission.hold != Hold(KNOWN):
+        text = (
+            "visitors still come in on holidays, because admission has no hours; "
+            "`parkingd-ctl set admit all --hours 7-19` gives it some"
+        )
+        yield Coded(text, "holidays_admit_visitors")

@@ -120,6 +120,17 @@ def test_holidays_without_any_hours_are_said_to_have_no_effect():
     assert codes(holidays(box, "2099-12-24")) == ["way_back_closed", "holidays_unused"]
 
 
+def test_holidays_warn_if_visitors_still_come_in_and_the_advice_keeps_them_out():
+    (box,) = site("a")
+    do(box, "set_admit", admit="all")
+    assert codes(holidays(box, MONDAY[:10])) == ["holidays_admit_visitors"]
+    assert reasons(box, "VISITOR1") == ["ok"]
+    do(box, "set_admit", admit="all", hours="7-19", zone=BERLIN)
+    assert reasons(box, "STRANGER2") == ["unknown_plate"]
+    do(box, "set_admit", admit="known")
+    assert codes(holidays(box, MONDAY[:10])) == []
+
+
 def test_a_mode_names_the_one_that_it_replaces_and_warns_if_that_would_have_lasted_longer():
     (box,) = site("a")
     do(box, "set_mode", gate=1, mode="auto", until="2027-01-11T00:00:00+01:00")
@@ -144,6 +155,8 @@ def test_hours_name_those_that_they_replace_and_how_to_keep_both():
     ):
         assert f"{week} (Europe/Berlin)" in answer["what"]
         assert answer["warnings"][0].endswith(f"--hours '{week}; sun 10:00-12:00'")
+    set_hours(box, "open", answer["warnings"][0].split("'")[1])
+    assert (rows(box)[1].mode, len(rows(box)[1].timetable)) == ("open", 3)
     assert "replaces all sun 10:00-12:00" in do(box, "set_admit", admit="all")["what"]
     assert codes(set_hours(box, "open", "daily 7-19; fri 7-14")) == ["days_overlap"]
 

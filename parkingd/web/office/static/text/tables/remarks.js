@@ -445,6 +445,10 @@ export const REMARKS = {
     en: "Holidays have no effect until “Who may come in” has hours, or a gate has open hours.",
     de: "Feiertage wirken erst, wenn „Wer einfahren darf“ Zeiten oder eine Schranke Öffnungszeiten hat.",
   },
+  "remark.holidays_admit_visitors": {
+    en: "Visitors still come in on holidays, because “Who may come in” has no hours.",
+    de: "Besucher kommen auch an Feiertagen herein, weil „Wer einfahren darf“ keine Zeiten hat.",
+  },
   "remark.way_back_closed": {
     en: "The car park can now go back to version {version} only from an earlier backup.",
     de: "Die Anlage kann jetzt nur noch mit einer älteren Sicherung zu Version {version} zurück.",
