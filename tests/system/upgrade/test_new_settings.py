@@ -158,6 +158,9 @@ def test_holidays_and_rows_wait_for_version_0_6_0_and_then_keep_it_out(
         assert "unknown_admission_mode" in late.read("status")["warning_codes"]
         for path, message in (("gates/1/plates", {"plate": "EF3"}), ("cameras/loop", {})):
             assert '"denied"' in fetch(late.address("api"), f"/v1/{path}", message, headers).text
+        # The late node checks the guard once a second, and appends its own level if that is absent.
+        synced_s = late.read("status")["uptime_s"]
+        until(lambda: late.read("status")["uptime_s"] > synced_s + 3, "joe has checked the guard")
         served_once([gary], GATES)
         assert _setting(gary, "admission") == "local"
         assert pulses == []
