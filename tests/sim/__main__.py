@@ -217,7 +217,10 @@ def explain(task: Task, *, is_full: bool = False) -> Result:
     print(result.text)
     if result.code:
         print(f"exit status {result.code}; replay with: python -m tests.sim {task} --trace")
-    elif result.digest:
+        return result
+    for limit in result.excuses.limits_met():
+        print(limit)
+    if result.digest:
         print(f"digest {' '.join(result.digest.values())}")
     return result
 

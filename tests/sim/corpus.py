@@ -20,6 +20,10 @@ GATE_SEEDS: Final = {
 """Tier -> the seeds that ``.ci/run`` plays. They draw every world and every kind of fault."""
 
 ONCE_FAILED: Final[dict[Seed, str]] = {
+    (
+        "site",
+        7710034,
+    ): "a car leaves twice in 7 s, and the entry between is buffered: a limit of P3",
     ("site", 25, "power-cut"): "a buffered reading meets a record of a slow clock",
     ("site", 148, "power-cut"): "a slow cluster time lets an expired line be copied again",
     ("site", 164, "power-cut"): "a second reading counts as the rear plate of an oncoming car",

@@ -22,6 +22,7 @@ def test_violation_under_an_excuse_is_counted_as_needed():
     with excuses.under(Excuse.LOST_DISK):
         raise Violation("P2", "an entry is missing")
     assert ["lost-disk", "2", "1"] in [line.split() for line in excuses.tally.lines()]
+    assert [Excuse.LOST_DISK.value in line for line in excuses.tally.limits_met()] == [True]
 
 
 def test_violation_without_an_excuse_is_raised():

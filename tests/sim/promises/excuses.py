@@ -23,6 +23,7 @@ class Excuse(Enum):
     LOST_DISK = "The disk that acknowledged it must survive"
     WRONG_CLOCK = "The repair has limits"
     LATE_RECORD = "can get the wrong order against another record of the same car"
+    QUICK_RETURN = "the third passage can be taken for a second reading of the first"
     READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
     LOSS = "Every lost message can add a retry"
@@ -36,6 +37,12 @@ class Excuse(Enum):
 
 class Tally(Counter[tuple[Excuse, str]]):
     """(excuse, "granted" or "needed") -> a count."""
+
+    def limits_met(self) -> Iterable[str]:
+        """A line for each limit without which a checker would have failed."""
+        for excuse in Excuse:
+            if self[excuse, "needed"]:
+                yield f'met a limit of docs/internals/promises.md: "{excuse.value}"'
 
     def lines(self) -> Iterable[str]:
         """A table with a row for every excuse."""

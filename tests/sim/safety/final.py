@@ -179,7 +179,10 @@ class FinalChecker:
         for check, cars in ((self._check_car, workload.cars), (self._check_twins, workload.twins)):
             for car in cars:
                 self._check_no_late_admission(car)
-                with self.checkers.excuses.under(self.cluster.boot_clocks.excuse_for(car)):
+                excuse = self.cluster.boot_clocks.excuse_for(car)
+                if excuse is None and _has_returned_unseen(car, node.state.metadata.reread_ms):
+                    excuse = Excuse.QUICK_RETURN
+                with self.checkers.excuses.under(excuse):
                     check(name, node, car)
         workload.misreadings.check_final(name, node, self.survives)
         workload.passages.check_final(name, node)
@@ -368,3 +371,14 @@ class FinalChecker:
 
 def _lot_text(lot: bytes | None) -> str:
     return lot.hex()[:16] if lot is not None else "none"
+
+
+def _has_returned_unseen(car: Car, reread_ms: int) -> bool:
+    """Whether the car's last three passages lie within `reread-seconds`, and the last one was taken
+    for the first before the one between them had reached any node."""
+    passages = [it for it in car.events if it.happened][-3:]
+    if len(passages) < 3 or not all(it.acknowledged for it in passages):
+        return False
+    first, between, last = (it.acknowledged[0] for it in passages)
+    is_quick = passages[-1].time_ms - passages[0].time_ms < reread_ms
+    return is_quick and last.dot == first.dot and last.time_ms < between.time_ms
