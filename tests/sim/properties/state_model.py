@@ -1,4 +1,4 @@
-"""A reference model of the cars inside, and random scripts to compare the state with it."""
+"""Random histories of several replicas, to compare their state with `specification`."""
 
 from __future__ import annotations
 
@@ -8,73 +8,15 @@ from typing import NamedTuple
 from hypothesis import strategies as st
 
 from parkingd.core.cars.stay_hashes import StaySums
-from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal
+from parkingd.core.events.kinds import Event
 from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME
 from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.ids import Dot, ReplicaId, dot_cause
-from tests.support.sites import Site, dot, sites
+from parkingd.core.time.ids import Dot
+from tests.sim.properties.specification import cars_inside
+from tests.support.sites import Site, sites
 
 PLATES = ("P", "Q", "R")
 CAUSES = (b"1" * 16, b"2" * 16, None, None, None)
-
-
-class Made(NamedTuple):
-    """A stay that an event created."""
-
-    rank: tuple[bool, int, ReplicaId, int]
-    dot: Dot
-    plate: str
-    cause: bytes
-
-
-def made(event: Event) -> Made | None:
-    if not isinstance(event.body, Enter | Correction):
-        return None
-    cause = event.body.cause if event.body.cause is not None else dot_cause(dot(event))
-    is_corrected = isinstance(event.body, Correction)
-    return Made((is_corrected, event.time, *dot(event)), dot(event), event.body.plate, cause)
-
-
-def covers(event: Event) -> tuple[Dot, ...]:
-    body = event.body
-    return body.covers if isinstance(body, Enter | Exit | Removal | Correction) else ()
-
-
-def reference(events: list[Event]) -> dict[str, set[Dot]]:
-    """The cars inside by definition, without ordering, an early set or garbage collection."""
-    covered = {each for event in events for each in covers(event)}
-    exits = [event for event in events if isinstance(event.body, Exit)]
-    closed = {
-        cause for event in exits if isinstance(event.body, Exit) for cause in event.body.causes
-    }
-    removed = {
-        cause for event in events if isinstance(event.body, Removal) for cause in event.body.causes
-    }
-    exits = [event for event in exits if dot(event) not in covered]
-    best: dict[bytes, Made] = {}
-    came: dict[tuple[bytes, str], int] = {}
-    for event in events:
-        stay = made(event)
-        if stay is None or stay.dot in covered:
-            continue
-        is_corrected, time, _, _ = stay.rank
-        if not is_corrected:
-            known = came.get((stay.cause, stay.plate), time)
-            came[stay.cause, stay.plate] = min(time, known)
-        if stay.cause not in best or stay.rank > best[stay.cause].rank:
-            best[stay.cause] = stay
-    shown: dict[str, set[Dot]] = {}
-    for cause, stay in best.items():
-        is_corrected, time, _, _ = stay.rank
-        if not is_corrected:
-            time = came[cause, stay.plate]
-        left = any(
-            isinstance(leave.body, Exit) and leave.body.plate == stay.plate and leave.time >= time
-            for leave in exits
-        )
-        if not left and cause not in closed and (is_corrected or cause not in removed):
-            shown.setdefault(stay.plate, set()).add(stay.dot)
-    return shown
 
 
 def view(state: LotState) -> dict[str, set[Dot]]:
@@ -85,8 +27,8 @@ def view(state: LotState) -> dict[str, set[Dot]]:
 
 
 def assert_shows(state: LotState, events: list[Event]) -> None:
-    """Assert that the view equals the reference, and that every counter equals a full scan."""
-    expected = reference(events)
+    """Assert that the view equals the specification, and that every counter equals a full scan."""
+    expected = cars_inside(events)
     stays = state.stays
     assert view(state) == expected
     for plate in PLATES:
@@ -126,8 +68,8 @@ skews = st.lists(st.integers(-3, 3), min_size=4, max_size=4)
 
 
 def may_correct(members: list[Site], site: Site, old: str, new: str) -> bool:
-    """Whether the reference defines the result of this correction. The reference remembers every
-    exit, but a tombstone that was collected cannot hide a stay that gets its plate afterwards."""
+    """Whether the specification defines the result of this correction. It remembers every exit,
+    but a tombstone that was collected cannot hide a stay that gets its plate afterwards."""
     visible = site.state.stays.visible(old)
     if len(visible) != 1:
         return False

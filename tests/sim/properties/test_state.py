@@ -2,7 +2,7 @@
 
 In a random script, two to four sites act on one to three plates and exchange single events,
 snapshots and vectors in between, so each minted event covers exactly what its site saw. In whatever
-order another replica applies those events, its view must equal that of the naive reference below.
+order another replica applies those events, its view must equal that of `specification.cars_inside`.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.cars.old_tombstones import hidden_by
-from parkingd.core.events.kinds import Event
+from parkingd.core.events.kinds import Correction, Enter, Event
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot
@@ -20,14 +20,13 @@ from tests.sim.properties.state_model import (
     Act,
     acts,
     assert_shows,
-    made,
     play,
     skews,
     view,
 )
 from tests.support.sites import Site
 
-# --- the reference -----------------------------------------------------------------------------
+# --- the specification -------------------------------------------------------------------------
 
 
 # --- scripts -----------------------------------------------------------------------------------
@@ -93,7 +92,7 @@ def test_collection_at_any_point_changes_no_view(script: list[Act], skew: list[i
             "all sites have all events, so nothing is pending"
         )
         assert site.state.stays.stay_count <= sum(
-            1 for event in world.events if made(event) is not None
+            1 for event in world.events if isinstance(event.body, Enter | Correction)
         )
         assert_shows(site.state, world.events)
 
