@@ -1,4 +1,4 @@
-"""The node: a deterministic state machine, and the only entry point for adapters.
+"""Runs one node as a deterministic state machine, which is the only entry point for adapters.
 
     receive(sender, message, now)              a decoded, validated message from a peer
     submit(handle, command, deadline_ms, now)  a request from the control socket; or `submit_tracks`
@@ -159,7 +159,7 @@ PROCESS_MAX: Final = 2**48
 
 
 class Node:
-    """One node of a cluster."""
+    """Turns messages, requests and the time into effects, without any I/O."""
 
     def __init__(
         self,
@@ -172,10 +172,11 @@ class Node:
         configured: frozenset[str] = frozenset(),
         replica: Replica | None = None,
     ) -> None:
-        """``advertised``: this node's address, for display. ``configured``: the founding values
-        that were set explicitly; the node warns if the lot differs from them. ``replica``: the
-        replica of ``stored``, if the caller has loaded it before reading ``now``. Loading can take
-        a minute, which would otherwise count as a pause, and against the timeouts of the start."""
+        """Start a node from what its disk has stored. ``advertised``: this node's address, for
+        display. ``configured``: the founding values that were set explicitly; the node warns if the
+        lot differs from them. ``replica``: the replica of ``stored``, if the caller has loaded it
+        before reading ``now``. Loading can take a minute, which would otherwise count as a pause,
+        and against the timeouts of the start."""
         self.settings = settings
         replica = replica or Replica(settings, stored)
         start_count(replica, max(now.wall_ms, physical_ms(replica.state.clock.last)))
@@ -667,7 +668,8 @@ class Node:
                 self._dispatcher.on_request(handle, command, deadline_ms, now)
 
     def submit_tracks(self, requests: Sequence[tuple[int, Track, int]], now: Now) -> None:
-        """`submit` for a batch of (handle, request, deadline), which amortises most of the work."""
+        """Submit a batch of (handle, request, deadline) as `submit` does, but with most of the work
+        shared."""
         self._begin(now)
         screen, watch = self._lanes.cameras.screen, self._delegation.watch
         tracks = []
@@ -683,7 +685,8 @@ class Node:
             self._schedule.may_have_effects = True
 
     def abandon(self, handles: Container[int], now: Now) -> None:
-        """The clients of these requests have disconnected. Each request still gets its `Reply`."""
+        """Record that the clients of these requests have disconnected. Each request still gets its
+        `Reply`."""
         self._begin(now)
         self._on_late(lambda handle, _command, _deadline_ms: handle in handles, now)
         self._waits.expire(handles, now)
@@ -893,7 +896,7 @@ class Node:
             self._founding.record_pending(now)
 
     def _tick_gates(self, now: Now) -> None:
-        """The gate work, which is suspended while a snapshot is joined."""
+        """Run the timers of gate ownership. This work is suspended while a snapshot is joined."""
         if self._gates.is_stopped:
             self._pause_recovery.resume(now)
         self._gates.tick(now)
@@ -999,7 +1002,8 @@ class Node:
         return due_ms
 
     def take_effects(self) -> Effects:
-        """The effects accumulated since the last call, in execution order."""
+        """Hand over the effects that have accumulated since the last call, in the order in which
+        they must be executed."""
         if not (self._schedule.may_have_effects or self._dispatcher.waiting or self._waits.waiting):
             return NOTHING
         self._schedule.may_have_effects = False
@@ -1024,7 +1028,7 @@ class Node:
         return self._shared.outbox.take(self._take_batch())
 
     def _take_batch(self) -> Persist | None:
-        """The changes that go to the disk, together with the lines of the journal about them."""
+        """Collect the changes for the disk, together with the lines of the journal about them."""
         replica, journal = self._shared.replica, self._shared.journal
         if replica.has_minted:
             minted = replica.take_minted()

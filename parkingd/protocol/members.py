@@ -1,4 +1,4 @@
-"""The SWIM membership table: the peers that completed a hello, and what is known of each.
+"""Records what this node knows of each peer that completed a hello: the SWIM membership table.
 
 A member is identified by (name, incarnation), never by its address. The table only stores members;
 `failure_detector` decides their states.
@@ -47,8 +47,8 @@ GONE: Final = (DEAD, LEFT)
 
 @dataclass(slots=True)
 class Reach:
-    """Which ports of a member's address work: see `membership.connection_reversal`. All times are
-    local monotonic milliseconds."""
+    """Records which ports of a member's address work: see `membership.connection_reversal`. All
+    times are local monotonic milliseconds."""
 
     since_ms: int = 0
     """When the member got this address."""
@@ -274,7 +274,8 @@ class Member:
         return self.clock_offset_ms, *lower_ms
 
     def corrected_offsets_ms(self, since_ms: int) -> tuple[int, ...]:
-        """The offset of a slow clock that has been corrected since this monotonic time, if any."""
+        """Return the former offset of a slow clock that has been corrected since this monotonic
+        time, if any."""
         if self._corrected is None or self._corrected.mono_ms < since_ms:
             return ()
         return (self._corrected.old_offset_ms,)
@@ -302,19 +303,19 @@ class Member:
 
 
 class Members:
-    """The members, sorted by name. The local node is not included."""
+    """Holds the members, sorted by name. The local node is not included."""
 
     def __init__(self) -> None:
         self._members: dict[str, Member] = {}
         self._all: tuple[Member, ...] = ()
 
     def process_of(self, sender: Sender) -> tuple[str, int, int]:
-        """What identifies the process of a sender. A new replica id does not change it."""
+        """Identify the process of a sender. A new replica id does not change it."""
         member = self.get(sender.name)
         return sender.name, sender.incarnation, 0 if member is None else member.process
 
     def get(self, name: str) -> Member | None:
-        """The member of this name, in whatever state."""
+        """Look a member up by its name, in whatever state."""
         return self._members.get(name)
 
     def put(self, member: Member) -> None:
@@ -324,11 +325,11 @@ class Members:
         self._all = tuple(self._members.values())
 
     def all(self) -> tuple[Member, ...]:
-        """Every member seen since this process started, sorted by name."""
+        """List every member seen since this process started, sorted by name."""
         return self._all
 
     def alive(self) -> list[Member]:
-        """Members in state alive, by name."""
+        """List the members in the state alive, by name."""
         return [m for m in self._all if m.state is ALIVE]
 
     def of_replica(self, replica: ReplicaId) -> Member | None:

@@ -1,4 +1,4 @@
-"""Admission (`enter`): the owner of a gate enforces anti-passback and capacity for each car.
+"""Admits or denies each car (`enter`): the owner of its gate enforces anti-passback and capacity.
 
 A node that receives a request for another node's gate forwards it (`forwarding`), and the owner
 screens it (`incoming_asks`). The forwarding node retries with the same id when the gate changes
@@ -208,8 +208,8 @@ class GateAdmission:
         )
 
     def _key_at_owner(self, car: PendingEnter, answer: EnterAnswer) -> str:
-        """The key under which the gate's owner has decided. Its near match may differ from this
-        node's, because it has another version, or one of the two lacks a change."""
+        """Find the key under which the gate's owner has decided. Its near match may differ from
+        this node's, because it has another version, or one of the two lacks a change."""
         if near_match := near_match_in(answer.warnings):
             _, listed = near_match
             return listed
@@ -352,8 +352,8 @@ class GateAdmission:
         return car.passage is None and stays.request_effect(car.request) is not None
 
     def _replay_if_repeated(self, car: PendingEnter) -> bool:
-        """Idempotency: if the request id has already had an effect, send the same response again,
-        with the greatest fencing token now known. Returns whether a response was sent.
+        """Answer a retry: if the request id has already had an effect, send the same response
+        again, with the greatest fencing token now known. Returns whether a response was sent.
 
         A request with a passage id (one car at one gate) is decided again instead, because a later
         message of that passage may have corrected it.
@@ -460,8 +460,9 @@ class GateAdmission:
         return storage_failure(recorded=False) if self._shared.replica.failing else None
 
     def _raise_fence(self, car: PendingEnter, now: Now) -> bool:
-        """Whether the barrier will accept the greatest fencing token known here. If this node owns
-        the gate, it first claims the gate again above the barrier's token where necessary."""
+        """Try to make the barrier accept the greatest fencing token known here, and return whether
+        it will. If this node owns the gate, it first claims the gate again above the barrier's
+        token where necessary."""
         gate = car.gate
         if not self._shared.has_lot or self._shared.replica.state.metadata.claim(gate) is None:
             return False

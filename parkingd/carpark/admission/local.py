@@ -1,4 +1,4 @@
-"""The admission mode `local`: a gate's owner admits cars while its replica shows a free space.
+"""Admits cars in the mode `local`, while the replica of the gate's owner shows a free space.
 
 Owners decide concurrently, without knowing each other's latest admissions. So each owner counts its
 admissions that some other owner has not acknowledged. While that count is within its share of the
@@ -41,7 +41,7 @@ can be replicated. It equals ``owner_ack_ms`` minus a commit of 0.15 s (P13)."""
 
 
 class LocalAdmission:
-    """The mode `local` at one node: limits the admissions that are not acknowledged yet."""
+    """Limits one node's admissions that the other gate owners have not acknowledged yet."""
 
     def __init__(
         self,
@@ -145,7 +145,7 @@ class LocalAdmission:
         return ack
 
     def _owners_in_time(self, car: PendingEnter, now: Now) -> list[Member]:
-        """The other gate owners that have not timed out for this request. An owner that has timed
+        """List the other gate owners for which this request still waits. An owner that has timed
         out is reported to `fair_shares` as silent."""
         in_time = []
         for member in self._other_owners():

@@ -40,7 +40,8 @@ def look_up(
 
 
 def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) -> Refusal | None:
-    """The first rule that denies the car: closed gate, denied plate, anti-passback, visitor."""
+    """Find the first rule that denies the car: closed gate, denied plate, anti-passback,
+    visitor."""
     modes = state.metadata.modes
     mode = modes.value(car.gate, time)
     if mode == CLOSED:

@@ -1,4 +1,4 @@
-"""The order in which nodes pulse a barrier: the owner of the gate first, the other nodes in turn.
+"""Decides which node pulses a barrier: the owner of the gate first, the other nodes in turn.
 
 A *pulse* is one command that closes the barrier's relay for a moment. An *opening* is the duty to
 pulse for one request id. The node that learns of a decision sends it to all members (`Opening`).
@@ -148,12 +148,13 @@ class Pulses:
         """When `advance` has something to do."""
 
     def known(self, gate: int, request: bytes) -> Duty | None:
-        """The task of opening the barrier for this request, if there is a recent one."""
+        """Look up the task of opening the barrier for this request; None unless there is a recent
+        one."""
         return self._duties.get((gate, request))
 
     def earliest_arrival_ms(self, now: Now) -> int:
-        """The earliest monotonic time at which an input that is read now may have arrived. Just
-        after a pause of this process, that is the start of the pause; otherwise it is now."""
+        """Estimate the earliest monotonic time at which an input that is read now may have arrived.
+        Just after a pause of this process, that is the start of the pause; otherwise it is now."""
         resumed_ms = self._shared.resumed_ms
         if resumed_ms is None or now.mono_ms - resumed_ms >= BACKLOG_MS:
             return now.mono_ms
@@ -415,7 +416,7 @@ class Pulses:
         return [now_ms + TURN_MS]
 
     def _unserved(self, gate: int, barrier: _Barrier, now: Now) -> list[Duty]:
-        """The live openings for which this node may send a pulse, beside those in flight."""
+        """List the live openings for which this node may send a pulse, beside those in flight."""
         live = [duty for duty in barrier.duties if now.mono_ms - duty.read_ms < LAST_TRY_MS]
         if not barrier.in_flight:
             return live

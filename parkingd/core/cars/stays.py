@@ -1,4 +1,4 @@
-"""Which cars are inside: an observed-remove set of stays, with timestamped tombstones.
+"""Decides which cars are inside: an observed-remove set of stays, with timestamped tombstones.
 
 The causal context is shared by the whole node, as in Almeida, Shoker and Baquero (2018).
 
@@ -12,7 +12,7 @@ Terms:
     arrive later.
 
 A stay is *visible*, that is, its car is inside, if it meets three conditions
-(docs/internals/cars.md#stays-and-tombstones):
+(tests/sim/properties/specification.py states them as a program):
   1. It is later than the latest tombstone of its plate. If several nodes have recorded its request,
      the earliest time counts. So a late retry does not bring back a car that has left.
   2. Its cause is not closed. An exit closes a cause for all stays. A removal, or an entry that
@@ -124,8 +124,8 @@ SHARED_EXTRAS: Final[dict[StayExtra | None, StayExtra | None]] = {
 
 
 def shared_extra(extra: StayExtra) -> StayExtra | None:
-    """The interned copy of these optional fields of a stay, if there is one; else ``extra``
-    itself."""
+    """Save memory: return the interned copy of these optional fields of a stay, if there is one;
+    else ``extra`` itself."""
     return SHARED_EXTRAS.get(extra, extra)
 
 
@@ -151,13 +151,13 @@ def is_read_again(stay: Stay) -> bool:
 
 
 def stay_rank(stay: Stay) -> tuple[bool, HybridTime, ReplicaId, int]:
-    """The sort key among the stays with the same request id. The greatest represents the car."""
+    """Rank the stays that have the same request id. The greatest represents the car."""
     return is_corrected(stay), stay[TIME], stay[ORIGIN], stay[SEQ]
 
 
 def stay_since_ms(stay: Stay) -> int:
-    """Wall milliseconds at which the stay began, for display: its explicit ``since``, or else the
-    physical part of its time."""
+    """Return when the stay began, for display, in wall milliseconds: its explicit ``since``, or
+    else the physical part of its time."""
     extra = stay[EXTRA]
     if extra is not None and extra[EXTRA_SINCE] is not None:
         return extra[EXTRA_SINCE]
@@ -165,7 +165,7 @@ def stay_since_ms(stay: Stay) -> int:
 
 
 def stay_effect(stay: Stay) -> RequestEffect:
-    """The effect of the request that created this stay."""
+    """Build the result with which a retry of this stay's request is answered."""
     seq, origin, time, plate, gate, _, extra = stay
     flags = extra[EXTRA_FLAGS] if extra is not None else 0
     verb = VERB_TRACK
@@ -177,14 +177,15 @@ def stay_effect(stay: Stay) -> RequestEffect:
 
 
 def _ended_causes(tombstone: Tombstone) -> tuple[bytes, ...]:
-    """The causes of the stays that this tombstone has ended. An exit names the stays that it
+    """List the causes of the stays that this tombstone has ended. An exit names the stays that it
     matched first, and then those of earlier visits."""
     causes = tombstone[CAUSES]
     return causes if is_of_removal(tombstone) else causes[: tombstone[MATCHED]]
 
 
 class Stays(StayTable):
-    """The cars inside, the tombstones of those that left, and the effects of recent requests."""
+    """Stores the cars inside, the tombstones of those that left, and the effects of recent
+    requests."""
 
     def __init__(self, ambiguous_ms: int = 2_000) -> None:
         super().__init__()
@@ -211,7 +212,7 @@ class Stays(StayTable):
     # --- what is inside ------------------------------------------------------------------
 
     def visible(self, plate: str) -> tuple[Stay, ...]:
-        """The stays of this plate that count as inside; more than one is a conflict."""
+        """Return the stays of this plate that count as inside; more than one is a conflict."""
         if self.erased:
             plate = self.slot_key(plate)
         entry = self._entry(plate)
@@ -226,8 +227,8 @@ class Stays(StayTable):
         return tuple([s for s in stays if self._represents(s) and self._arrival_time(s) > left])
 
     def seen(self, plate: str) -> tuple[Stay, ...]:
-        """The visible stays of this plate, for use in scans. Unlike `visible`, this leaves packed
-        stays packed, so two calls may return equal stays that are not the same object."""
+        """Return the visible stays of this plate during a scan. Unlike `visible`, this leaves
+        packed stays packed, so two calls may return equal stays that are not the same object."""
         packed = self._entries.get(plate)
         if type(packed) is not bytes or plate in self._tombstones:
             return self.visible(plate)
@@ -237,20 +238,20 @@ class Stays(StayTable):
         return (self._packed.unpack(plate, packed),)
 
     def seen_packed(self, plates: Sequence[str]) -> list[Stay] | None:
-        """The single stay of each plate, if all are packed and no stay is hidden; else None. A
-        packed stay has neither a raw plate nor an explicit ``since``."""
+        """Read many plates quickly: return the single stay of each, if all are packed and no stay
+        is hidden; else None. A packed stay has neither a raw plate nor an explicit ``since``."""
         entries = list(map(self._entries.get, plates))
         if self.visible_count != self.stay_count or set(map(type, entries)) != {bytes}:
             return None
         return self._packed.unpack_all(plates, cast("list[bytes]", entries))
 
     def all_visible(self) -> Iterator[Stay]:
-        """Every visible stay, in order of arrival of its plate."""
+        """Iterate over the visible stays, in the order of arrival of their plates."""
         for plate in list(self._entries):
             yield from self.seen(plate)
 
     def oldest(self, count: int) -> list[Stay]:
-        """The ``count`` visible stays that began first, or all if there are fewer.
+        """Find the ``count`` visible stays that began first, or all if there are fewer.
 
         A full scan takes 0.1 s for a million stays. So it caches more stays than were requested,
         and the cache serves until most of them have ended.
@@ -273,6 +274,7 @@ class Stays(StayTable):
         return [stay for stay in self._oldest if stay in self.seen(stay[PLATE])]
 
     def _represents(self, stay: Stay) -> bool:
+        """Whether this stay counts for its car: its cause is open, and has no greater stay."""
         cause = stay_cause(stay)
         if cause in self._closed or (cause in self._removed and not is_corrected(stay)):
             return False
@@ -280,7 +282,7 @@ class Stays(StayTable):
         return peers is stay or max(slot_records(peers), key=stay_rank) is stay
 
     def _arrival_time(self, stay: Stay) -> HybridTime:
-        """When the car of this stay entered: the earliest time at which any node recorded its
+        """Find when the car of this stay entered: the earliest time at which any node recorded its
         request. The stay's own time may be too late, because a node that was paused may record the
         request again long after the car has left."""
         peers = self._by_cause[stay_cause(stay)]
@@ -301,8 +303,8 @@ class Stays(StayTable):
         )
 
     def causes_of(self, stays: Iterable[Stay]) -> tuple[bytes, ...]:
-        """The request ids of these stays. A stay is skipped if a correction has since
-        given its car another plate."""
+        """List the request ids that an event must name to end these stays. A stay is skipped if a
+        correction has since given its car another plate."""
         causes = {
             stay_cause(stay): None
             for stay in stays
@@ -312,20 +314,20 @@ class Stays(StayTable):
         return tuple(causes)
 
     def shared_causes(self) -> list[bytes]:
-        """The request ids that have several stays. At most one stay of each is visible."""
+        """List the request ids that have several stays. At most one stay of each is visible."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause, entry in self._by_cause.items() if not isinstance(entry[SEQ], int)]
 
     def closed_causes(self) -> list[bytes]:
-        """The request ids that an exit has named as ended, and whose stays are still
-        stored because the exit did not name their dots."""
+        """List the request ids that an exit has named as ended, and whose stays are still stored
+        because the exit did not name their dots."""
         if self.visible_count == self.stay_count:
             return []
         return [cause for cause in self._by_cause if cause in self._closed]
 
     def removed_stays(self) -> list[Stay]:
-        """The stays that are still stored although a removal has named their request id as
+        """List the stays that are still stored although a removal has named their request id as
         ended. The removal did not name their dots."""
         if self.visible_count == self.stay_count:
             return []
@@ -350,7 +352,8 @@ class Stays(StayTable):
     # --- requests ------------------------------------------------------------------------
 
     def request_effect(self, request: bytes) -> RequestEffect | None:
-        """The effect of this request id, if one is known."""
+        """Look up what this request id has done, so that a retry does not do it again; None if that
+        is not known."""
         effect = self.requests.get(request)
         if effect is not None:
             return effect
@@ -397,7 +400,7 @@ class Stays(StayTable):
             self.unsaved.requests.append((request, effect))
 
     def retention_start(self, request: bytes, effect: RequestEffect) -> HybridTime:
-        """The time from which the age of a request is measured.
+        """Return the time from which the age of a request is measured, for its expiry.
 
         For an entry, that is the end of its stay. The entry's own time may come from a slow clock,
         and is no longer corrected once the stay has ended.
@@ -728,8 +731,8 @@ class Stays(StayTable):
                 self.conflicts[min(visible)[PLATE]] = None
 
     def _hashed_form(self, stay: Stay) -> Stay:
-        """The stay as `sums` counts it. The result is the same whether or not the erased plate has
-        been replaced in this record yet."""
+        """Normalise a stay for the checksums in `sums`. The result is the same whether or not the
+        erased plate has been replaced in this record yet."""
         if self.erased and self.erased.get(key := erased_key(stay[PLATE])):
             return erased_stay(stay, {key: HYBRID_MAX})
         return stay

@@ -1,4 +1,4 @@
-"""Gate ownership: fencing tokens order the claims, and rendezvous hashing helps assign the gates.
+"""Decides who owns each gate: fencing tokens order claims, and rendezvous hashing assigns gates.
 
 The owner of a gate is the node with the greatest claim to it. Claims are compared by their fencing
 token: the epoch, then a deterministic score, then the owner's name. The score also depends on the
@@ -29,8 +29,9 @@ SCORE_MAX: Final = 2**64 - 1
 
 
 class FencingToken(NamedTuple):
-    """The rank of a claim. An admission returns it, so that a client's barrier controller can
-    refuse a stale owner. The pulses that nodes send to relays carry no token."""
+    """Ranks the claims to a gate; the greatest wins. An admission returns it, so that a client's
+    barrier controller can refuse a stale owner. The pulses that nodes send to relays carry no
+    token."""
 
     epoch: int
     score: int
@@ -105,5 +106,5 @@ def _score(gate: int, owner: str, incarnation: int) -> int:
 
 @lru_cache(maxsize=2**16)
 def _weight(*parts: str) -> int:
-    """A 64-bit hash of these strings, equal on every node."""
+    """Break a tie in the same way on every node, by a 64-bit hash of these strings."""
     return int.from_bytes(blake2b("\0".join(parts).encode(), digest_size=8).digest(), "big")

@@ -1,4 +1,4 @@
-"""The lot metadata: founding, last-writer-wins registers, node names, gate claims and seals.
+"""Holds the state other than cars: founding, last-writer-wins registers, names, claims and seals.
 
 Each item is stored as the event that created it, one event per key. The winner does not depend on
 the order of arrival: it is the setting with the greatest (hybrid time, replica), the claim with the
@@ -92,7 +92,7 @@ Key: TypeAlias = tuple[str, int | str, int | str]
 
 
 def lot_id(time: HybridTime, founder: ReplicaId) -> bytes:
-    """A 16-byte id that sorts by founding time."""
+    """Build the 16-byte id of a new lot, which sorts by founding time."""
     return time.to_bytes(8, "big") + founder.to_bytes(8, "big")
 
 
@@ -107,14 +107,15 @@ def founded_ms(lot: bytes) -> int:
 
 
 class _Joined(NamedTuple):
-    """When a replica joined. A later join compares greater."""
+    """Orders replicas by when they joined. A later join compares greater."""
 
     time: HybridTime
     replica: ReplicaId
 
 
 class LotMetadata:
-    """The lot metadata. ``lot`` is None until this node founds or joins a lot."""
+    """Keeps the winning event of each register, and the values that follow from them. ``lot`` is
+    None until this node founds or joins a lot."""
 
     def __init__(self) -> None:
         self.lot: bytes | None = None
@@ -313,7 +314,8 @@ class LotMetadata:
 
     @property
     def needed_level(self) -> int:
-        """The level below which a node must be kept out. A setting may arrive before its guard."""
+        """The lowest feature level that a node needs for the present settings; an older node must
+        be kept out. A setting may arrive before its guard."""
         of_limits = LEVEL_OF_TIMETABLES if self.limits else UNGUARDED
         return max(self.guard_level, self.modes.needed_level, of_limits)
 
@@ -347,7 +349,7 @@ class LotMetadata:
         return self._gate_names.get(gate, "")
 
     def gate_names(self) -> dict[int, str]:
-        """Gate -> its name, by number, for the gates that have one."""
+        """Map the number of each gate that has a name to that name, in the order of the numbers."""
         names = sorted(self._gate_names.items())
         return {gate: name for gate, name in names if name and gate <= self.gates}
 
@@ -370,7 +372,8 @@ class LotMetadata:
 
     @property
     def recount(self) -> int:
-        """What a node of version 0.2.0 or 0.3.0 adds to the number of visible stays."""
+        """The correction that a node of version 0.2.0 or 0.3.0 adds to the number of visible
+        stays."""
         return sum(self._recounts.values()) if self._recounts and self.rule(COUNT) == LIKELY else 0
 
     @property
@@ -380,7 +383,7 @@ class LotMetadata:
 
     @property
     def group_spaces(self) -> list[tuple[str, int]]:
-        """(name, spaces) of the groups that have reserved spaces, sorted by name."""
+        """List the groups that have reserved spaces, as (name, spaces), sorted by name."""
         return [self.groups[key] for key in sorted(self.groups)]
 
     def limit_of(self, group: str) -> int | None:
@@ -389,7 +392,7 @@ class LotMetadata:
         return limit
 
     def spaces_of(self, group: str) -> int:
-        """The spaces of this group."""
+        """The number of spaces that are reserved for this group."""
         _, spaces = self.groups.get(group_key(group), (group, 0))
         return spaces
 
@@ -410,7 +413,8 @@ class LotMetadata:
         return event.body.reason if event is not None and isinstance(event.body, Setting) else ""
 
     def until_text(self, until_ms: int | None) -> str:
-        """The end of a mode in the lot's time zone, to append to a sentence; empty for no end."""
+        """Describe the end of a mode in the lot's time zone, to append to a sentence; empty for no
+        end."""
         return "" if until_ms is None else f" until {local_text(self.time_zone, until_ms)}"
 
     def is_closed(self, time: SiteTime) -> bool:
@@ -427,7 +431,7 @@ class LotMetadata:
         return [it for it in gates if not self.devices.is_exit(it)] or list(gates)
 
     def fullness(self, inside: int) -> tuple[bool, bool]:
-        """(almost full, full) with this many cars inside."""
+        """Whether the lot is (almost full, full) with this many cars inside."""
         almost_full, full = self._limits
         return inside >= almost_full, inside >= full
 
@@ -438,11 +442,12 @@ class LotMetadata:
         )
 
     def state_word(self, inside: int, time: SiteTime) -> str:
-        """``open``, ``almost_full``, ``full`` or ``closed`` with this many cars inside."""
+        """Name the state of the lot with this many cars inside: ``open``, ``almost_full``, ``full``
+        or ``closed``."""
         return self.word_of(self.fullness(inside), time)
 
     def word_of(self, fullness: tuple[bool, bool], time: SiteTime) -> str:
-        """``open``, ``almost_full``, ``full`` or ``closed`` for the given (almost full, full)."""
+        """Name the state of the lot for the given (almost full, full), as `state_word` does."""
         if self.is_closed(time):
             return "closed"
         almost_full, full = fullness
@@ -488,8 +493,8 @@ def is_guard(setting: Setting) -> bool:
 
 
 def stored_value(setting: Setting) -> int | str:
-    """The value of this write. Version 0.6.0 restates ``admit`` as ``known`` for a member of 0.5.0,
-    and keeps the real value in the field ``secret``."""
+    """Read the real value of this write. Version 0.6.0 restates ``admit`` as ``known`` for a member
+    of 0.5.0, and keeps the real value in the field ``secret``."""
     return setting.secret if setting.secret and is_guard(setting) else setting.value
 
 
@@ -572,7 +577,7 @@ def _wins(event: Event, stored: Event) -> bool:
 
 
 def _completeness(event: Event) -> tuple[int, bytes]:
-    """The sort key among copies of one event: the number of fields that are set, then the
-    encoding."""
+    """Rank the copies of one event, so that the most complete wins: by the number of fields that
+    are set, then by the encoding."""
     fields = [value for value in event.body if value not in (None, "")]
     return len(fields), encode_metadata_event(event)

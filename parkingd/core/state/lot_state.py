@@ -1,4 +1,6 @@
-"""The replicated state of one lot, a delta-state CRDT: causal context, records and lot metadata.
+"""Joins events into the replicated state of one lot: a delta-state CRDT.
+
+The state has a causal context, records and the lot metadata.
 
 `apply` is the delta join. It adds exactly the dot of the given event to the context, never a whole
 vector: joining a full context with only a part of its records loses data. `join_records`,
@@ -85,7 +87,7 @@ class Applied(Enum):
 
 
 def stay_of(event: Event) -> Stay | None:
-    """The stay that an enter or a correction creates."""
+    """Build the stay that an entry or a correction creates."""
     origin, seq, time, body = event
     if isinstance(body, Enter):  # nine of ten events
         plate, gate, cause, _, raw, since, flags, later = body
@@ -135,14 +137,14 @@ class LotState:
 
     @property
     def corrections(self) -> Corrections:
-        """The differences between the visible stays and `inside`."""
+        """Explain the count: the differences between the visible stays and `inside`."""
         if self.metadata.is_likely:
             return self.count.corrections()
         difference = self.inside - self.stays.visible_count
         return Corrections(gone=max(0, -difference), plateless=max(0, difference))
 
     def hand_count_of(self, cars: int, now_ms: int) -> HandCount:
-        """The register value for a count by hand at these wall milliseconds.
+        """Encode a count by hand at these wall milliseconds as the value of its register.
 
         Every stay must be clearly before or after the count, but a tombstone keeps only the
         millisecond in which its stay began. So the hybrid clock is advanced to the end of the
@@ -173,12 +175,13 @@ class LotState:
             self.count.catch_up()
 
     def rights_of(self, key: str, now_ms: int) -> Rights:
-        """What the list of known plates lets a car with this key do at these wall milliseconds."""
+        """Look up what the list of known plates lets a car with this key do at these wall
+        milliseconds."""
         return rights_of(self.plate_list, key, now_ms)
 
     def quota_queue(self, quota: QuotaKey, now_ms: int) -> CarQueue:
-        """The cars inside that belong to this quota. The result is valid until the state
-        changes."""
+        """List the cars inside that compete for the places of this quota. The result is valid until
+        the state changes."""
         return self._group_counts.queue(quota, now_ms)
 
     def has_place(self, quota: Quota, key: str, now_ms: int) -> bool:
@@ -186,7 +189,7 @@ class LotState:
         return self._group_counts.has_place(quota, key, now_ms)
 
     def limit_rows(self, now_ms: int) -> tuple[LimitRow, ...]:
-        """The limits of the groups and their use, at these wall milliseconds."""
+        """Report the limits of the groups and their use, at these wall milliseconds."""
         return self._group_counts.limit_rows(now_ms) if self.metadata.limits else ()
 
     # --- events --------------------------------------------------------------------------
@@ -236,6 +239,7 @@ class LotState:
         return True
 
     def _take_effect(self, event: Event) -> None:
+        """Change the records or the metadata as this new event demands."""
         origin, seq, time, body = event
         stays = self.stays
         covered = self._take_early(origin, seq) if stays.early else False
@@ -311,8 +315,8 @@ class LotState:
             self.erase_up_to_now()
 
     def finished_erasures(self) -> dict[str, HybridTime]:
-        """Erased key -> the time up to which its plate is erased. Erasures that still advance with
-        the local clock are left out."""
+        """Map each erased key to the time up to which its plate is erased. Erasures that still
+        advance with the local clock are left out."""
         erased = self.stays.erased.items()
         return {key: time for key, time in erased if key not in self._capped_erasures}
 
@@ -391,8 +395,8 @@ class LotState:
     # --- fullness ------------------------------------------------------------------------
 
     def group_spaces(self, now_ms: int) -> GroupSpaces:
-        """The reserved spaces of the groups and their use, at these wall milliseconds. The result
-        is valid until the state changes."""
+        """Compute the reserved spaces of the groups and their use, at these wall milliseconds. The
+        result is valid until the state changes."""
         groups = self._group_counts.current(now_ms)
         groups.free = self.free
         groups.plateless = self.corrections.plateless if self.metadata.is_likely else 0
@@ -418,7 +422,8 @@ class LotState:
         )
 
     def open_fullness(self, groups: GroupSpaces) -> tuple[bool, bool]:
-        """(almost full, full) for a car of no group: only unreserved spaces count."""
+        """Whether the lot is (almost full, full) for a car of no group: only unreserved spaces
+        count."""
         spaces = max(0, self.metadata.spaces - groups.reserved)
         taken = spaces - groups.room()
         almost_full, full = self.metadata.thresholds.bands(spaces)
@@ -426,7 +431,8 @@ class LotState:
         return almost_full.holds(taken, was_almost_full), full.holds(taken, was_full)
 
     def fullness_writes(self, before: tuple[bool, bool]) -> list[tuple[str, bool]]:
-        """The register writes that keep the hysteresis state, given the fullness ``before``.
+        """List the register writes that store a change of fullness since ``before``, which the
+        hysteresis needs.
 
         A band that is set and cleared at the same number of cars needs no register.
         """
@@ -457,31 +463,34 @@ class LotState:
         return self.unknown.is_checksum_complete and not self.stays.awaits_erasure()
 
     def checksum(self) -> bytes:
-        """The 16-byte checksum of the visible stays and the lot metadata: see `checksums`."""
+        """Hash the visible stays and the lot metadata into 16 bytes, so that replicas can be
+        compared: see `checksums`."""
         return self.checksums.state_checksum()
 
     def list_checksum(self) -> int | None:
-        """The checksum of the list of known plates, which `checksum` does not cover. None while an
-        erasure may have dropped entries elsewhere that it has not dropped here, or the reverse."""
+        """Hash the list of known plates, which `checksum` does not cover. None while an erasure may
+        have dropped entries elsewhere that it has not dropped here, or the reverse."""
         is_pending = self._capped_erasures or self._awaited_erasures.difference(self.stays.erased)
         return None if is_pending else self.checksums.of_list()
 
     def combined_checksum(self) -> bytes:
-        """The checksum that `status` and `digest` show: see `Checksums.combined`."""
+        """Compute the checksum that `status` and `digest` show: see `Checksums.combined`."""
         return self.checksums.combined(self.checksum(), self.list_checksum())
 
     # --- snapshots -----------------------------------------------------------------------
 
     def records(self) -> list[Record]:
-        """Every record."""
+        """List the records of all kinds."""
         return list(self.cut())
 
     def cut(self) -> Cut:
-        """Every record. The view is consistent because records are immutable."""
+        """Capture every record at one moment, for a reader that takes its time. The view is
+        consistent because records are immutable."""
         return self.stays.cut([*self.unknown.events.values(), *self.plate_list.entries.values()])
 
     def join_records(self, records: Iterable[Record]) -> None:
-        """First step of the full-state join: insert the sender's records that are new here.
+        """Insert the records of a snapshot that are new here. This is the first step of the
+        full-state join.
 
         Two kinds of records are not new:
           - The dot is in the local context. The record is then stored already, or was removed here.
@@ -510,8 +519,8 @@ class LotState:
         early: Mapping[Dot, None],
         sent: Set[Dot],
     ) -> None:
-        """Second step of the full-state join: drop those of these local records that the sender has
-        removed.
+        """Drop those of these local records that the sender of a snapshot has removed. This is the
+        second step of the full-state join.
 
         With L1 and ctx the local records and context, and L2 and C those of the sender:
         live = (L1 & L2 | L1 - C | L2 - ctx) - early1 - early2
@@ -531,8 +540,9 @@ class LotState:
     def drop_damaged(
         self, records: Iterable[Record], context: CausalContext, sent: Mapping[Dot, Record]
     ) -> list[Record]:
-        """First step of a repair, which trusts the sender about every dot in ``context``. A repair
-        replaces the first two steps of the full-state join.
+        """Drop the local records that a repair finds damaged. This first step of a repair trusts
+        the sender about every dot in ``context``. A repair replaces the first two steps of the
+        full-state join.
 
         Two kinds of the local ``records`` are dropped:
           - A record that the sender lacks, or holds with other contents. These records are
@@ -562,7 +572,7 @@ class LotState:
         return dropped
 
     def restore(self, records: Iterable[Record], closed: Set[Dot]) -> None:
-        """Second step of a repair: insert the sender's records that are missing here.
+        """Insert the sender's records that are missing here. This is the second step of a repair.
 
         The dots in ``closed`` are skipped: events that the sender lacks have removed their records.
         """
@@ -590,12 +600,13 @@ class LotState:
         self.join_metadata(it for it in copies if self.context.contains(it.origin, it.seq))
 
     def with_known_holder(self, record: Record) -> Record:
-        """Another node's record, or its local copy if that differs only by having a holder."""
+        """Keep a holder that an older version has dropped: return the local copy of another node's
+        record if that differs only by having a holder, and otherwise that record."""
         own = self.plate_list.entries.get(dot_of(record))
         return own if own is not None and record == without_holder(own) else record
 
     def _erased_form(self, record: Record) -> Record | None:
-        """The record as the known erasures leave it; None for a list entry that they remove."""
+        """Apply the known erasures to a record; None for a list entry that they remove."""
         erased = self.stays.erased
         if len(record) == LISTED_FIELDS:
             return None if is_entry_erased(record, erased) else record
@@ -608,8 +619,8 @@ class LotState:
         hybrid_high: HybridTime,
         metadata: Iterable[Event],
     ) -> None:
-        """Last step of the full-state join: ctx |= C; early = (early1 | early2) - ctx; and join the
-        lot metadata.
+        """Join the causal context and the lot metadata of a snapshot. This is the last step of the
+        full-state join: ctx |= C; early = (early1 | early2) - ctx.
 
         ``early`` has the dots that were removed before their events arrived. The dot of an event of
         an unknown kind stays in that set.
@@ -671,7 +682,7 @@ class LotState:
 
 
 def covers_of(event: Event) -> tuple[Dot, ...]:
-    """The dots of the records that this event replaces or removes."""
+    """List the dots of the records that this event replaces or removes."""
     match event.body:
         case Enter(covers=covers) | Exit(covers=covers) | Removal(covers=covers):
             return covers
@@ -695,7 +706,7 @@ def sealed_in(seal: Seal, seq: int) -> bool:
 
 
 def void_spans(seal: Seal) -> list[tuple[int, int]]:
-    """The ranges of seqs that this seal declares lost: no node holds these events."""
+    """List the ranges of seqs that this seal declares lost: no node holds these events."""
     spans = []
     first = seal.upto + 1
     for start, last in seal.intervals:

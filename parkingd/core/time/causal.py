@@ -1,4 +1,4 @@
-"""The causal context: the set of dots that a replica has applied, as a version vector with gaps.
+"""Tracks which events a replica has applied: its causal context, a version vector with gaps.
 
 Each replica numbers its events from 1 without gaps, so nearly all of the set is one number per
 replica: the *vector*, replica -> highest contiguous seq. Dots that arrived above a gap are kept as
@@ -34,7 +34,7 @@ Part: TypeAlias = tuple[ReplicaId, int, tuple[Span, ...]]
 
 
 class CausalContext:
-    """A set of dots, as a version vector and the intervals above it."""
+    """Stores a set of dots compactly, as a version vector and the intervals above it."""
 
     __slots__ = ("_parts", "intervals", "vector")
 
@@ -49,7 +49,8 @@ class CausalContext:
         """The cached result of `parts`; None after a change."""
 
     def contains(self, origin: ReplicaId, seq: int) -> bool:
-        """Whether the dot (origin, seq) is in the set; seq counts from 1."""
+        """Whether the event with the dot (origin, seq) was applied, so that a duplicate can be
+        skipped; seq counts from 1."""
         if seq <= self.vector.get(origin, 0):
             return True
         spans = self.intervals.get(origin)
@@ -72,7 +73,7 @@ class CausalContext:
         return True
 
     def add_span(self, origin: ReplicaId, first: int, last: int) -> None:
-        """Include ``first`` to ``last``, both inclusive, 1 <= first <= last."""
+        """Include the dots from ``first`` to ``last``, both inclusive, 1 <= first <= last."""
         assert 1 <= first <= last, (first, last)
         self._parts = None
         upto = self.vector.setdefault(origin, 0)
@@ -116,7 +117,7 @@ class CausalContext:
                 self.add_span(origin, first, last)
 
     def copy(self) -> CausalContext:
-        """An independent context with the same dots."""
+        """Return an independent context with the same dots."""
         clone = CausalContext(self.vector)
         clone.intervals = {origin: list(spans) for origin, spans in self.intervals.items()}
         return clone
@@ -132,20 +133,22 @@ class CausalContext:
         return True
 
     def upto(self, origin: ReplicaId) -> int:
-        """Highest contiguous seq; 0 if unknown."""
+        """Return this origin's entry of the version vector: its highest contiguous seq; 0 if
+        unknown."""
         return self.vector.get(origin, 0)
 
     def highest(self, origin: ReplicaId) -> int:
-        """Highest seq held, even if there are gaps below it; 0 if none."""
+        """Return the highest seq of this origin, even if there are gaps below it; 0 if none."""
         spans = self.intervals.get(origin)
         return spans[-1][_LAST] if spans else self.vector.get(origin, 0)
 
     def gaps(self, origin: ReplicaId) -> list[Span]:
-        """The gaps below the highest held seq, ascending."""
+        """List the ranges of seqs that are missing below the highest one, ascending."""
         return _gaps(self.vector.get(origin, 0), self.intervals.get(origin, []))
 
     def missing(self, other: CausalContext, origin: ReplicaId) -> list[Span]:
-        """The spans that ``other`` holds of this origin and self lacks, ascending."""
+        """Find the events to fetch: the spans of this origin that ``other`` holds and this context
+        lacks, ascending."""
         highest = other.highest(origin)
         upto = self.vector.get(origin, 0)
         if highest <= upto:
@@ -163,11 +166,11 @@ class CausalContext:
         return _intersection(lacking, held)
 
     def replicas(self) -> list[ReplicaId]:
-        """Every replica known, ascending."""
+        """List every known replica, ascending."""
         return sorted(self.vector)
 
     def parts(self) -> tuple[Part, ...]:
-        """The whole context as plain data, ascending by replica."""
+        """Export the context as plain data, for the disk and the wire, ascending by replica."""
         if self._parts is None:
             spans = self.intervals.get
             held = sorted(self.vector.items())
@@ -232,7 +235,7 @@ def _gaps(upto: int, spans: list[Span]) -> list[Span]:
 
 
 def _intersection(left: list[Span], right: list[Span]) -> list[Span]:
-    """The intersection of two ascending lists of disjoint spans."""
+    """Intersect two ascending lists of disjoint spans."""
     common: list[Span] = []
     left_index = right_index = 0
     while left_index < len(left) and right_index < len(right):

@@ -1,4 +1,4 @@
-"""A hybrid logical clock: wall milliseconds that respect causality.
+"""Orders events across nodes by a hybrid logical clock: wall milliseconds that respect causality.
 
 A time packs 48 bits of milliseconds since 1970 and a 16-bit counter into one int, so times compare
 as ints. A new time is greater than every time issued or merged before it. A full counter carries
@@ -33,8 +33,8 @@ doubled, one wrong clock can move all others twice as far."""
 
 
 class HybridClock:
-    """The clock of one replica. ``last`` is the highest time that it has issued or seen, apart from
-    times beyond `limit`."""
+    """Issues the timestamps of one replica. ``last`` is the highest time that it has issued or
+    seen, apart from times beyond `limit`."""
 
     __slots__ = ("_latest", "last")
 
@@ -52,7 +52,8 @@ class HybridClock:
             self.last = physical_ms << COUNTER_BITS
 
     def mint(self, physical_ms: int) -> HybridTime:
-        """A time greater than every earlier one: ``physical_ms``, unless the clock is past it."""
+        """Issue a timestamp that is greater than every earlier one: ``physical_ms``, unless the
+        clock is past it."""
         wall = physical_ms << COUNTER_BITS
         time = self.last + 1
         if wall > time:
@@ -62,7 +63,8 @@ class HybridClock:
         return time
 
     def mint_many(self, physical_ms: int, count: int) -> range:
-        """``count`` consecutive times, at least one, as repeated calls of `mint` would give."""
+        """Issue ``count`` consecutive timestamps, at least one, as repeated calls of `mint`
+        would."""
         first = self.mint(physical_ms)
         self.last = first + count - 1
         assert self.last <= HYBRID_MAX, "the hybrid clock has run out"
@@ -83,20 +85,21 @@ class HybridClock:
 
 
 def physical_ms(time: HybridTime) -> int:
-    """Milliseconds since 1970 of a hybrid time."""
+    """Convert a hybrid time to milliseconds since 1970."""
     return time >> COUNTER_BITS
 
 
 def from_ms(ms: int) -> HybridTime:
-    """The first hybrid time of this millisecond: the inverse of `physical_ms`."""
+    """Convert milliseconds to the first hybrid time within them: the inverse of `physical_ms`."""
     return ms << COUNTER_BITS
 
 
 def end_of_ms(time: HybridTime) -> HybridTime:
-    """The last hybrid time in the millisecond of this time."""
+    """Round a hybrid time up to the last one in its millisecond."""
     return time | ((1 << COUNTER_BITS) - 1)
 
 
 def latest_of(physical_ms: int) -> HybridTime:
-    """The greatest time that does not count as future when the wall time is ``physical_ms``."""
+    """Return the greatest time that does not count as future when the wall time is
+    ``physical_ms``."""
     return (physical_ms + AHEAD_MS_MAX) << COUNTER_BITS

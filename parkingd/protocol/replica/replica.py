@@ -1,4 +1,4 @@
-"""One node's replica of the lot: it creates and applies events, and tracks which are durable.
+"""Creates and applies the events of one node's replica, and tracks which are durable.
 
 A local event is applied when it is *minted* (created), so that the next decision sees it. But it is
 *shown* to no client and no other node before `Persisted` covers it: `shown_context` and every
@@ -125,13 +125,13 @@ class _SubmittedBatch(NamedTuple):
 
 
 def head_after(head: Head, *events: Event) -> Head:
-    """The head of the agreed log after these events are appended."""
+    """Compute the head that the agreed log has after these events are appended."""
     return head.then([pack_event(erased_event(_as_hashed(it), ALL_PLATES)) for it in events])
 
 
 def _as_hashed(event: Event) -> Event:
-    """The event without the fields that an earlier version does not read: its author (0.2.0), and
-    the group of an exit (0.5.0)."""
+    """Prepare an event for a hash on which all versions agree: drop the fields that an earlier
+    version does not read, which are its author (0.2.0) and the group of an exit (0.5.0)."""
     body = event.body
     if isinstance(body, Exit):
         body = body._replace(group="")
@@ -139,7 +139,7 @@ def _as_hashed(event: Event) -> Event:
 
 
 class Replica:
-    """The state, the event log, and the watermark of what is durable."""
+    """Keeps the state and the event log of one node, and knows how much of them is on disk."""
 
     def __init__(self, settings: NodeSettings, stored: StoredState) -> None:
         self.settings = settings
@@ -278,7 +278,8 @@ class Replica:
     def acting(
         self, by: str, kinds: _Kinds = (*WITH_AUTHOR, Correction)
     ) -> AbstractContextManager[None]:
-        """A context in which new local events of these kinds name ``by`` as their author."""
+        """Name ``by`` as the author of the new local events of these kinds, within a ``with``
+        block."""
         return self._acting(by, kinds) if by or self._author else nullcontext()
 
     @contextmanager
@@ -354,6 +355,7 @@ class Replica:
         return self._make(body, max(time, self.state.metadata.latest_time(body) + 1))
 
     def _make(self, body: Body, time: HybridTime) -> Event:
+        """Give a local event its dot, and apply it. In a consensus round, only draft it."""
         state = self.state
         if self.drafts is not None:
             seq = state.context.upto(AGREED) + len(self.drafts) + 1
@@ -407,7 +409,7 @@ class Replica:
         return entries.stays
 
     def _times_of(self, times: Sequence[HybridTime | None], physical: int) -> Sequence[HybridTime]:
-        """These times, with a new time from the hybrid clock in place of each None."""
+        """Complete these times with a new time from the hybrid clock in place of each None."""
         clock = self.state.clock
         count = times.count(None)
         if not count:
@@ -511,7 +513,8 @@ class Replica:
     # --- what others may see -------------------------------------------------------------
 
     def shown_context(self) -> CausalContext:
-        """The context without own events that are not on disk yet."""
+        """The causal context that this node reports to its peers: it omits own events that are not
+        on disk yet."""
         if self.durable_seq == self.own_seq:
             return self.state.context
         context = self.state.context.copy()
@@ -519,8 +522,9 @@ class Replica:
         return context
 
     def shown_checksum(self) -> bytes | None:
-        """The state checksum that belongs to `shown_context`. None while the state has local events
-        that are not on disk, or may differ from an intact replica with the same events."""
+        """The state checksum that this node reports with `shown_context`. None while the state has
+        local events that are not on disk, or may differ from an intact replica with the same
+        events."""
         is_shown = self.durable_seq == self.own_seq and self.state.is_checksum_comparable()
         return self.state.checksum() if is_shown and not self.is_incomplete else None
 
@@ -530,14 +534,14 @@ class Replica:
         return bool(self.saved_values[META_INCOMPLETE])
 
     def own_runs(self, first: int, last: int) -> list[Run]:
-        """This node's durable events from ``first`` to ``last``, in batches that fit a frame
-        each."""
+        """Read this node's durable events from ``first`` to ``last`` for sending, in batches that
+        fit a frame each."""
         assert last <= self.durable_seq
         return self.runs_of(self.id, first, last)
 
     def runs_of(self, origin: ReplicaId, first: int, last: int) -> list[Run]:
-        """This origin's events in the log from ``first`` to ``last``, in batches that fit a frame
-        each."""
+        """Read this origin's events from ``first`` to ``last`` from the log for sending, in batches
+        that fit a frame each."""
         runs = []
         while first <= last:
             run, _ = self.log.span(origin, first, last, RUN_BYTES_MAX)
@@ -550,7 +554,7 @@ class Replica:
     # --- the disk ------------------------------------------------------------------------
 
     def persisted(self, token: int, own_seq: int) -> None:
-        """The batch with this token and all before it are on disk."""
+        """Record that the batch with this token and all before it are on disk."""
         self.durable_seq = max(self.durable_seq, own_seq)
         self.durable_token = max(self.durable_token, token)
         self.log_erasure.on_durable(self.log, own_seq)
@@ -586,8 +590,8 @@ class Replica:
 
     @contextmanager
     def collecting_tombstones(self) -> Iterator[None]:
-        """A context in which changed records count as garbage: they cause no commit, and wait for a
-        later batch."""
+        """Treat the records that change within a ``with`` block as garbage: they cause no commit,
+        and wait for a later batch."""
         unsaved = self.state.stays.unsaved
         records, dropped = len(unsaved.records), len(unsaved.dropped)
         yield
@@ -608,7 +612,7 @@ class Replica:
 
     @property
     def is_all_durable(self) -> bool:
-        """Everything applied is on disk."""
+        """Whether everything that was applied is on disk."""
         return self.durable_token >= self.covering_token
 
     @property
@@ -619,7 +623,8 @@ class Replica:
 
     @property
     def covering_token(self) -> int:
-        """Token of the batch that covers everything applied so far, taken or not."""
+        """The token to wait for until everything applied so far is on disk. Its batch may not be
+        taken yet."""
         waiting = self._runs or self._has_unsaved_records or self.state.metadata.changed
         return self._token + 1 if waiting or self._is_unsaved(META_EXIT_QUEUE) else self._token
 
@@ -643,11 +648,13 @@ class Replica:
         return self.own_seq <= 1 and self.state.context.replicas() in ([], [self.id])
 
     def hold_commits(self) -> None:
-        """A snapshot is being joined: nothing commits before `release_commits`."""
+        """Suspend commits until `release_commits`, so that the disk never has half of a
+        snapshot."""
         self._open_ended = True
 
     def release_commits(self) -> None:
-        """The snapshot is complete: the next batch commits all of it in one transaction."""
+        """Resume commits after a complete snapshot. The next batch commits all of it in one
+        transaction."""
         self._open_ended = False
         self._has_joined = True
 
@@ -678,8 +685,8 @@ class Replica:
         self._pending_done.append(number)
 
     def closed_outside(self, context: CausalContext) -> set[Dot]:
-        """The dots of the records that were removed by events which ``context`` lacks. The log must
-        still hold those events."""
+        """Find the dots of the records that were removed by events which ``context`` lacks. The log
+        must still hold those events."""
         closed: set[Dot] = set()
         for origin in self.state.context.replicas():
             for first, last in context.missing(self.state.context, origin):
@@ -700,7 +707,7 @@ class Replica:
         return bool(self._minted)
 
     def take_minted(self) -> list[Events]:
-        """The local events created since the last call."""
+        """Hand over the local events that were created since the last call."""
         minted, self._minted = self._minted, []
         return minted
 
@@ -748,7 +755,8 @@ class Replica:
         erased: tuple[ErasedLines, ...] = (),
         forget_before: int | None = None,
     ) -> Persist:
-        """Everything that changed since the last batch, unless that is only garbage.
+        """Collect for the disk everything that changed since the last batch, unless that is only
+        garbage.
 
         ``lines``: the lines of the journal about these changes. ``moved``, ``erased``,
         ``forget_before``: see `Persist`.

@@ -1,4 +1,4 @@
-"""Delta replication: push with gap repair, and push-pull anti-entropy.
+"""Brings every event to every node: push with gap repair, and push-pull anti-entropy.
 
 Each origin publishes its own events in order, as soon as they are durable, and its heartbeats carry
 its *head*, the seq of its latest event (docs/internals/replication.md#replication). A node that
@@ -65,13 +65,13 @@ SPANS_MAX: Final = 32
 
 
 def _run_bytes(reply: PullReply) -> int:
-    """The bytes of events to add to this reply: as many as keep it readable for every version, but
-    enough for the largest event."""
+    """Choose how many bytes of events to add to this reply: as many as keep it readable for every
+    version, but enough for the largest event."""
     return min(RUN_BYTES_MAX, max(spare_bytes(reply), EVENT_BYTES_MAX + 64))
 
 
 class Gap:
-    """The highest known seq of an origin whose events are missing, and when to request them."""
+    """Schedules the request for the missing events of one origin, up to its highest known seq."""
 
     __slots__ = ("due_ms", "head", "tries")
 
@@ -95,29 +95,31 @@ class ReplicationListener(Protocol):
     """Callbacks from replication to the rest of the node."""
 
     def on_context(self, member: str, theirs: CausalContext) -> None:
-        """This member has reported its causal context."""
+        """Handle the causal context that this member has reported."""
 
     def on_events_applied(self, events: Events, now: Now) -> None:
-        """These events from other nodes have been applied to the state."""
+        """Handle events from other nodes that have been applied to the state."""
 
     def shares_for(self, member: str) -> Shares | None:
-        """The division of the free spaces to report to this member."""
+        """Return the division of the free spaces to report to this member."""
 
     def on_shares(self, member: str, shares: Shares | None, *, is_synced: bool) -> None:
-        """The member has reported its division. ``is_synced``: this node has all its events."""
+        """Handle the division of the free spaces that this member has reported. ``is_synced``: this
+        node has all its events."""
 
     def on_log_too_short(self, member: Member, now: Now) -> None:
-        """This member's log no longer has the events that are missing here."""
+        """Handle a member whose log no longer has the events that are missing here."""
 
     def on_in_sync(self, theirs: CausalContext, now: Now) -> None:
-        """A full exchange has ended; ``theirs`` is what the member's disk holds."""
+        """Handle the end of a full exchange; ``theirs`` is what the member's disk holds."""
 
     def on_checksums_compared(self, member: Member, now: Now, *, are_equal: bool) -> None:
-        """This member has the same context, so its checksums should be the same too."""
+        """Handle the checksums of a member that has the same context, so that they should be equal
+        too."""
 
 
 class Replication:
-    """Push, gap requests and anti-entropy of one node."""
+    """Sends and receives the events of one node: by push, gap request and anti-entropy."""
 
     def __init__(self, shared: NodeContext, listener: ReplicationListener) -> None:
         self._shared = shared
@@ -148,6 +150,7 @@ class Replication:
             self._publish()
 
     def _publish(self) -> None:
+        """Push the local events that have reached the disk to all members."""
         replica = self._shared.replica
         if replica.durable_seq > self._published:
             for run in replica.own_runs(self._published + 1, replica.durable_seq):
@@ -170,7 +173,7 @@ class Replication:
             self.take(run, self._path_of(run, member, sender), now)
 
     def _path_of(self, run: Run, member: Member, sender: Sender) -> DeliveryPath:
-        """How these events were delivered: by push, gap repair or anti-entropy.
+        """Name how these events were delivered: by push, gap repair or anti-entropy.
 
         The message does not say, so the path is inferred from its connection and content:
           - Push: the events came through the subscription to the member.
@@ -240,6 +243,7 @@ class Replication:
             gap.head = max(gap.head, head)
 
     def _request_gaps(self, now: Now) -> None:
+        """Ask for the missing events of each origin whose request is due."""
         shared = self._shared
         context = shared.replica.state.context
         for origin, gap in list(self._gaps.items()):
@@ -291,7 +295,7 @@ class Replication:
             self.pull_soon(member)
 
     def pull(self, member: Member, now: Now) -> None:
-        """Start one exchange."""
+        """Start an anti-entropy exchange: send this node's causal context to a member."""
         shared = self._shared
         if shared.lot is None or self.is_paused:
             return
@@ -432,6 +436,7 @@ class Replication:
                 self.pull_soon(first)
 
     def _send_back(self, member: Member, theirs: CausalContext, now: Now) -> None:
+        """Finish an exchange: send the member the events that its context lacks."""
         replica = self._shared.replica
         held = theirs
         for _ in range(BACK_FRAMES_MAX):
@@ -448,6 +453,7 @@ class Replication:
     def _compare_checksums(
         self, member: Member, theirs: CausalContext, reply: PullReply, now: Now
     ) -> None:
+        """Detect a diverged replica: the same events must give the same checksum."""
         own = self._checksum()
         if own is None or reply.checksum is None:
             return

@@ -1,4 +1,4 @@
-"""Gate ownership: how one node claims, releases and takes over gates.
+"""Claims, releases and takes over gates on behalf of one node.
 
 A claim is a replicated event, and the node with the greatest claim to a gate serves it. Every node
 computes the same plan from the same claims and live members, and carries out its own part:
@@ -137,7 +137,8 @@ class GateOwnership:
         )
 
     def served_under(self, gate: int) -> FencingToken | None:
-        """The fencing token under which this node serves the gate; None if it does not."""
+        """Check that this node may decide at the gate: return its fencing token, or None if it does
+        not serve the gate."""
         claim = self._claims.greatest(gate)
         if claim is None or self._is_barred() or not self._is_served(claim):
             return None
@@ -153,7 +154,7 @@ class GateOwnership:
         return is_held and claim.gate not in self._claims.unseen
 
     def claimants(self) -> set[str]:
-        """The names of all nodes that are the owner or the target of a greatest claim."""
+        """Name the nodes that may admit cars: the owner or the target of each greatest claim."""
         claims = (self._claims.greatest(gate) for gate in self._claims.gates())
         return {
             name
@@ -189,8 +190,8 @@ class GateOwnership:
         return [claim.gate for _, claim in self._claims.owned()]
 
     def named(self, now: Now) -> tuple[tuple[int, int], ...] | None:
-        """(gate, epoch) of the gates that this node serves, for the next heartbeat. None while the
-        node is not eligible to serve any.
+        """List the gates that this node serves, as (gate, epoch), for the next heartbeat. None
+        while the node is not eligible to serve any.
 
         A node that began to serve alone keeps serving when a member appears, even before the first
         exchange with that member.
@@ -295,7 +296,7 @@ class GateOwnership:
     # --- owners --------------------------------------------------------------------------
 
     def live(self, now: Now) -> dict[str, int]:
-        """The nodes that are eligible to own gates: name -> incarnation."""
+        """Map the name of each node that is eligible to own gates to its incarnation."""
         shared = self._shared
         live = {
             m.name: m.incarnation
@@ -307,8 +308,8 @@ class GateOwnership:
         return live
 
     def _owner(self, gate: int, live: dict[str, int], now: Now) -> tuple[str | None, bool]:
-        """The node that has the gate or is about to get it, and whether the gate is an orphan (has
-        no live owner)."""
+        """Find the node that has the gate or is about to get it, and whether the gate is an orphan
+        (has no live owner)."""
         if gate in self._claims.unseen:
             return self._claims.unseen.owner(gate), False
         claim = self._claims.greatest(gate)
@@ -494,7 +495,7 @@ class GateOwnership:
     def _plan_without_suspects(
         self, owners: dict[int, str | None], live: dict[str, int], now: Now
     ) -> dict[int, str]:
-        """New owners for the gates that have stayed without an owner, chosen without the suspect
+        """Choose new owners for the gates that have stayed without one, and leave out the suspect
         members. The first plan may have chosen a suspect that is dead, although other members
         cannot confirm that yet."""
         silent = live.keys() & self._failure_detector.unconfirmed_suspects(now)
@@ -612,8 +613,8 @@ class GateOwnership:
         return named
 
     def contenders(self, now: Now) -> list[tuple[str, ...]]:
-        """For each gate, the names of the live nodes that are known to serve it. A gate with two or
-        more names is contested."""
+        """Find contested gates: for each gate, name the live nodes that are known to serve it. A
+        gate with two or more names is contested."""
         named = self._named_by()
         return [self._contenders(gate, named, now) for gate in self._claims.gates()]
 

@@ -1,4 +1,4 @@
-"""A SWIM-style failure detector with suspicion, confirmation and refutation.
+"""Decides which members are dead, as SWIM does: by suspicion, confirmation and refutation.
 
 It follows SWIM (Das, Gupta and Motivala 2002, sections 4.2 and 4.3) and Lifeguard (Dadgar et al.
 2018), with a full mesh of heartbeats in place of probes (docs/internals/membership.md#membership).
@@ -282,8 +282,8 @@ class FailureDetector:
         return True
 
     def _deadlines_ms(self, member: Member) -> tuple[int, int]:
-        """The times at which this member, if it stays silent, becomes a suspect and, given
-        confirmation, dead."""
+        """Compute when this member, if it stays silent, becomes a suspect and, given confirmation,
+        dead."""
         settings, heard_ms = self._shared.settings, member.last_heard_ms
         suspect_ms = heard_ms + settings.suspect_after_ms
         dead_ms = heard_ms + settings.dead_after_ms
@@ -299,6 +299,7 @@ class FailureDetector:
         )
 
     def _next_state(self, member: Member, now: Now) -> MemberState:
+        """Decide the state of this member, from its silence and the reports of the others."""
         settings = self._shared.settings
         suspect_ms, dead_ms = self._deadlines_ms(member)
         if member.refused_ms is not None:
@@ -323,7 +324,8 @@ class FailureDetector:
         return SUSPECT
 
     def _witnesses(self, name: str) -> list[Member]:
-        """The live members other than this node and the suspect.
+        """List the members that can confirm a suspicion: the live ones other than this node and the
+        suspect.
 
         Members of another lot are excluded, because they may know neither the suspect nor its
         claims. Members that have no lot yet are included, because they may hear it.
@@ -333,6 +335,7 @@ class FailureDetector:
         return [m for m in witnesses if m.name != name and (lot is None or m.lot in (None, lot))]
 
     def _is_confirmed(self, name: str, incarnation: int, refutation: int, now: Now) -> bool:
+        """Whether enough witnesses suspect this node too. Without a witness, none is needed."""
         if self.sightings.is_sighted(name, incarnation, now):
             return False
         settings = self._shared.settings
@@ -366,8 +369,8 @@ class FailureDetector:
     # --- reports -------------------------------------------------------------------------
 
     def suspicions(self, now: Now) -> tuple[Suspicion, ...]:
-        """The suspicions for this node's heartbeat: suspect and dead members, silent unknown nodes,
-        and ended incarnations that a member still suspects."""
+        """List the suspicions for this node's heartbeat: suspect and dead members, silent unknown
+        nodes, and ended incarnations that a member still suspects."""
         reported = [
             Suspicion(m.name, m.incarnation, m.refutation, m.refused_ms is not None)
             for m in self._shared.members.all()
@@ -378,7 +381,7 @@ class FailureDetector:
         return tuple(reported[:SUSPICIONS_MAX])
 
     def unconfirmed_suspects(self, now: Now) -> list[str]:
-        """The suspects that others still hear, which means that their link to this node is down."""
+        """Find the members whose link to this node is down: the suspects that others still hear."""
         limit_ms = now.mono_ms - self._shared.settings.dead_after_ms
         return [
             m.name
