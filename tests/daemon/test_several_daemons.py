@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import io
 import signal
+from contextlib import redirect_stderr
 
 import pytest
 
 import parkingd
+from parkingd.cli.ctl import main
 from tests.support.harness import Answer, Cluster, agree, ctl_plain
 
 pytestmark = pytest.mark.slow
@@ -14,6 +17,17 @@ pytestmark = pytest.mark.slow
 
 def ctl(cluster: Cluster, words: str) -> Answer:
     return ctl_plain(*words.split(), "--runtime-dir", str(cluster.runtime / "all"))
+
+
+class Terminal(io.StringIO):
+    def isatty(self) -> bool:
+        return True
+
+
+def said_on_a_terminal(cluster: Cluster, words: str) -> str:
+    with redirect_stderr(Terminal()) as terminal:
+        assert main([*words.split(), "--runtime-dir", str(cluster.runtime / "all")]) == 0
+    return terminal.getvalue()
 
 
 def asks_which(answer: Answer) -> bool:
@@ -45,6 +59,9 @@ def test_only_a_command_about_one_node_needs_its_name(cluster: Cluster) -> None:
     for words in ("status", "version", "wait --for ready"):
         answer = ctl(cluster, words)
         assert (answer.status, "one of 3 nodes here" in answer.err) == (0, True), words
+    assert ctl(cluster, "track WEST1 1").err == ""
+    assert "one of 3 nodes here" in said_on_a_terminal(cluster, "track EAST2 2")
+    assert said_on_a_terminal(cluster, "track EAST3 2 --name harry") == ""
     assert ctl(cluster, "vehicles").err == ctl(cluster, "status --json").err == ""
     agree(daemons)
 

@@ -72,6 +72,84 @@ class CommandHelp(NamedTuple):
 _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 """The request id in the examples."""
 
+_TRIAL: Final = {
+    "track": CommandHelp(
+        "PLATE GATE",
+        "Record that a car entered, with no admission check.",
+        (
+            "track ABC123 1",
+            "track 'KA 12 AB 3456' 2",
+            "track ABC123 1 --json",
+            "track ABC123 1 --time 2h",
+            "track --no-plate 1",
+            f"track ABC123 1 --request-id {_ID}",
+        ),
+        car_arguments.add_reading,
+        car_arguments.check_gate_once,
+        changes=True,
+    ),
+    "vehicles": CommandHelp(
+        "",
+        "List the cars inside, and those probably gone.",
+        (
+            "vehicles",
+            "vehicles --older-than 3d",
+            "vehicles -o tsv",
+            "vehicles --json --name gary",
+        ),
+        argument(
+            "--older-than",
+            metavar="TIME",
+            help="list only the cars that entered before this time, oldest first: 3d (ago), 12h,"
+            " yesterday or 2026-08-01; default: every car",
+        ),
+    ),
+    "top": CommandHelp(
+        "",
+        "Show a live dashboard; press q to quit, ? for help.",
+        ("top", "top --once", "top --svg car-park.svg"),
+        terminal_arguments.add_top,
+        terminal_arguments.check_top,
+    ),
+    "members": CommandHelp(
+        "[forget NAME]",
+        "List the nodes of the car park, or forget a dead one.",
+        ("members", "members --json", "members forget joe"),
+        lot_arguments.add_members,
+        lot_arguments.check_members,
+    ),
+    "gates": CommandHelp(
+        "",
+        "List the gates and which node serves each.",
+        ("gates", "gates --json", "gates -o tsv"),
+        verb="gates",
+    ),
+    "replicas": CommandHelp(
+        "",
+        "Show the version vectors, and what each node lacks.",
+        ("replicas", "replicas --name larry --json"),
+        verb="replicas",
+    ),
+    "isolate": CommandHelp(
+        "TIME|off",
+        "Cut this node off from its peers, to try a partition.",
+        ("isolate 30s --name gary", "isolate off --name gary"),
+        argument(
+            "time",
+            metavar="TIME|off",
+            help="how long the node drops all frames to and from its peers, such as 30s, at most"
+            " 10m; off or a restart ends that early; clients still reach the node",
+        ),
+    ),
+    "demo": CommandHelp(
+        "",
+        "Replay a real day on three temporary nodes.",
+        ("demo", "demo --speed 60 --seconds 600 --kill-every 60", "demo --day trier"),
+        terminal_arguments.add_demo,
+        terminal_arguments.check_demo,
+    ),
+}
+
 _EVERYDAY: Final = {
     "status": CommandHelp(
         "",
@@ -90,31 +168,8 @@ _EVERYDAY: Final = {
             " default: no file",
         ),
     ),
-    "top": CommandHelp(
-        "",
-        "Show a live dashboard; press q to quit, ? for help.",
-        ("top", "top --once", "top --svg car-park.svg"),
-        terminal_arguments.add_top,
-        terminal_arguments.check_top,
-    ),
     "lot": CommandHelp(
         "", "Show how many spaces are taken and free.", ("lot", "lot --json"), verb="lot"
-    ),
-    "vehicles": CommandHelp(
-        "",
-        "List the cars inside, and those probably gone.",
-        (
-            "vehicles",
-            "vehicles --older-than 3d",
-            "vehicles -o tsv",
-            "vehicles --json --name gary",
-        ),
-        argument(
-            "--older-than",
-            metavar="TIME",
-            help="list only the cars that entered before this time, oldest first: 3d (ago), 12h,"
-            " yesterday or 2026-08-01; default: every car",
-        ),
     ),
     "where": CommandHelp(
         "PLATE",
@@ -207,21 +262,6 @@ _EVERYDAY: Final = {
 }
 
 _CARS: Final = {
-    "track": CommandHelp(
-        "PLATE GATE",
-        "Record that a car entered, with no admission check.",
-        (
-            "track ABC123 1",
-            "track 'KA 12 AB 3456' 2",
-            "track ABC123 1 --json",
-            "track ABC123 1 --time 2h",
-            "track --no-plate 1",
-            f"track ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
-    ),
     "enter": CommandHelp(
         "PLATE GATE",
         "Request entry for a car; exit status 1 if denied.",
@@ -347,12 +387,6 @@ _SETUP: Final = {
         changes=True,
         table=lot_arguments.SETTING_TABLE,
     ),
-    "gates": CommandHelp(
-        "",
-        "List the gates and which node serves each.",
-        ("gates", "gates --json", "gates -o tsv"),
-        verb="gates",
-    ),
     "office": CommandHelp(
         "", "Show each gate with its last car.", ("office", "office --json"), verb="office"
     ),
@@ -428,13 +462,6 @@ _ACCESS: Final = {
 }
 
 _NODES: Final = {
-    "members": CommandHelp(
-        "[forget NAME]",
-        "List the nodes of the car park, or forget a dead one.",
-        ("members", "members --json", "members forget joe"),
-        lot_arguments.add_members,
-        lot_arguments.check_members,
-    ),
     "invite": CommandHelp(
         "[NODE]",
         "Print the command that adds another machine.",
@@ -464,17 +491,6 @@ _NODES: Final = {
             help="the address of the other node; the port defaults to 7744",
         ),
     ),
-    "isolate": CommandHelp(
-        "TIME|off",
-        "Cut this node off from its peers, to try a partition.",
-        ("isolate 30s --name gary", "isolate off --name gary"),
-        argument(
-            "time",
-            metavar="TIME|off",
-            help="how long the node drops all frames to and from its peers, such as 30s, at most"
-            " 10m; off or a restart ends that early; clients still reach the node",
-        ),
-    ),
     "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
     "backup": CommandHelp(
         "FILE",
@@ -493,12 +509,6 @@ _NODES: Final = {
         "Compare the state checksums of all nodes.",
         ("digest", "digest --json"),
         verb="digest",
-    ),
-    "replicas": CommandHelp(
-        "",
-        "Show the version vectors, and what each node lacks.",
-        ("replicas", "replicas --name larry --json"),
-        verb="replicas",
     ),
     "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }
@@ -541,16 +551,10 @@ _TOOLS: Final = {
         ("completion bash", "completion zsh", "completion fish | source"),
         terminal_arguments.add_completion,
     ),
-    "demo": CommandHelp(
-        "",
-        "Replay a real day on three temporary nodes.",
-        ("demo", "demo --speed 60 --seconds 600 --kill-every 60", "demo --day trier"),
-        terminal_arguments.add_demo,
-        terminal_arguments.check_demo,
-    ),
 }
 
 GROUPS: Final = {
+    "Try three nodes": _TRIAL,
     "Everyday commands": _EVERYDAY,
     "Entries, exits and corrections": _CARS,
     "Settings, gates and devices": _SETUP,
@@ -620,9 +624,11 @@ EXIT_STATUS: Final = (
 )
 
 EXAMPLES: Final = (
+    Example(
+        f"{PROGRAM} --name gary track ABC123 1", "Record on gary that a car entered at gate 1."
+    ),
+    Example(f"{PROGRAM} --name harry vehicles", "Read the cars inside from another node."),
     Example(f"{PROGRAM} doctor", "Find out what is wrong, and what to do about it."),
-    Example(f"{PROGRAM} track ABC123 1", "Record that a car entered at gate 1."),
-    Example(f"{PROGRAM} --name gary lot --json", "Ask the node gary for the occupancy, as JSON."),
 )
 
 

@@ -22,8 +22,8 @@ from parkingd.peers.secrets.invitation import MARK, is_complete
 SUMMARY: Final = "Run one node of a car park that no single machine can take down."
 EXAMPLES: Final = (
     Example(
-        "parkingd --name gary --spaces 100 --gates 2",
-        "Start a node in the foreground. Ctrl-C hands over its gates and stops it.",
+        "parkingd --name larry",
+        "Start a node; more on this machine or network find it. Ctrl-C stops it.",
     ),
     Example(
         "parkingd --name gary --api 0.0.0.0:9745 --office 0.0.0.0:9746",

@@ -188,10 +188,17 @@ class Session:
         if choice := found.choice:
             self.choice = choice
             self.args.name = choice.daemon.name  # For `with_target`.
-            names_node = self.wants_json or self._command == "top"
-            if (choice.isolated or self._command in SHOWS_ONE_NODE) and not names_node:
+            if self._must_name(choice):
                 self.note("node_chosen", choice.text, "--name selects another")
         return found.socket
+
+    def _must_name(self, choice: Choice) -> bool:
+        """Whether to say which node was chosen: its response may differ from that of another node,
+        or a person sees it record a change."""
+        if self.wants_json or self._command == "top":  # Their output has the name.
+            return False
+        is_watched_change = COMMANDS[self._command].changes and self.err.isatty()
+        return bool(choice.isolated) or self._command in SHOWS_ONE_NODE or is_watched_change
 
     def close(self) -> None:
         """Close the connection, if there is one; the next `connect` opens a new one."""

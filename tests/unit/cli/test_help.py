@@ -131,9 +131,10 @@ def first_screen(name: str) -> str:
     return "\n".join(as_text(PAGES[name]).splitlines()[:24])
 
 
-def test_the_first_screen_of_the_client_has_the_everyday_commands() -> None:
-    listed = first_screen("parkingd-ctl").partition("Everyday commands:")[2]
-    assert {"status", "doctor", "top", "lot", "log"} <= set(re.findall(r"\n  (\w+)", listed))
+def test_the_first_screen_of_the_client_has_every_command_of_the_readme() -> None:
+    typed = re.findall(r"parkingd-ctl (?:--name \w+ )?([a-z]+)\b", text_of(ROOT / "README.md"))
+    listed = first_screen("parkingd-ctl").partition("Try three nodes:")[2]
+    assert {"track", "top"} <= set(typed) <= set(re.findall(r"\n  (\w+)", listed))
 
 
 def test_the_help_of_the_daemon_begins_with_the_first_steps_and_ends_with_etcd() -> None:
