@@ -289,7 +289,8 @@ def _play(session: Session) -> int:
         lanes = cleanup.enter_context(closing(Lanes(cluster)))
         cleanup.enter_context(lanes.relay)
         lanes.start(*NAMES)
-        lanes.call(SHOWN, "set_time_zone", {"time_zone": morning_zone(wall_ms())})
+        zone = {"time_zone": morning_zone(wall_ms()), "reason": "the demo begins in the morning"}
+        lanes.call(SHOWN, "set_time_zone", zone)
         lanes.import_past(past_of(yesterday, steps), wall_ms())
         lanes.apply_devices()
         faults = Faults(lanes)

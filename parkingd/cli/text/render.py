@@ -242,7 +242,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
     if not rows:
         yield _EMPTY.get(kind, "(none)")
         return
-    head = tuple(printable(column).upper() for column in columns)
+    head = tuple(printable(_label(column)).upper() for column in columns)
     widths = [max(map(width_of, cells)) for cells in zip(head, *rows, strict=True)]
     yield aligned(head, widths)
     state = columns.index("state") if "state" in columns else None
@@ -278,6 +278,11 @@ def _report_table(report: Document) -> Iterator[str]:
         yield "  ".join((label + padding, *map(str.rjust, numbers, widths)))
 
 
+def _label(field: str) -> str:
+    """The name of a field in a table. JSON and TSV call the state checksum ``root``."""
+    return f"{field.removesuffix('root')}checksum" if field in ("root", "lot.root") else field
+
+
 def _cell(field: str, value: object) -> str:
     """A value as people see it in a table."""
     if field in _TIMES and type(value) is str:
@@ -290,7 +295,7 @@ def _object_table(document: Document, colour: bool) -> Iterator[str]:
     if isinstance(document.get("lot"), dict):
         document["lot"] = with_admission_note(document["lot"])
     fields = [
-        (field, _formatted(field, value))
+        (_label(field), _formatted(field, value))
         for field, value in _flat(
             document, whole=("thresholds", "gate_names", "kept", "failover", "parts")
         )

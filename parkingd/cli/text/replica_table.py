@@ -22,16 +22,16 @@ def replica_lines(document: Document) -> Iterator[str]:
 def _lines(replicas: ReplicaList) -> Iterator[str]:
     yield words.headline(replicas)
     yield ""
-    origins = [words.origin_title(origin, replicas) for origin in replicas.origins]
-    rows = [["NODE \\ ORIGIN", *origins, "STATE", "AS OF", "ROOT"]]
+    origins = [words.origin_title(origin) for origin in replicas.origins]
+    rows = [[words.CORNER, *origins, "STATE", "AS OF", "CHECKSUM"]]
     rows += [_cells(row, replicas) for row in replicas]
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
         yield "  ".join(map(str.ljust, row, widths)).rstrip()
     yield ""
     log, tombstones = words.kept(replicas)
-    yield f"received  {', '.join(words.received(replicas).values())}"
-    yield f"kept      {log}"
+    yield f"received  {', '.join(words.received(replicas).values()) or words.NOTHING_RECEIVED}"
+    yield f"keeps     {log}"
     yield f"          {tombstones}"
     for at, delivery in enumerate(reversed(replicas.deliveries[-DELIVERIES_SHOWN:])):
         label = "" if at else "latest"
@@ -39,9 +39,6 @@ def _lines(replicas: ReplicaList) -> Iterator[str]:
 
 
 def _cells(row: Replica, replicas: ReplicaList) -> list[str]:
-    vector = []
-    for origin in replicas.origins:
-        lack = f" -{row.missing[origin]}" if origin in row.missing else ""
-        vector.append(f"{row.vector.get(origin, '?')}{lack}")
+    vector = ["".join(words.events_of(row, origin)) for origin in replicas.origins]
     checksum = row.root[:8] if row.root else "-"
     return [row.name, *vector, words.state_of(row), words.age_words(row.age_s), checksum]

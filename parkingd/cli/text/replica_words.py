@@ -6,6 +6,7 @@ node may have received events since its last report, so what an old report lacks
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import Final
@@ -29,6 +30,14 @@ HEADLINE_WIDTH: Final = 65
 
 NAMED_MAX: Final = 2
 """A headline names up to this many nodes, and counts them if there are more."""
+
+NOTHING_RECEIVED: Final = "no events yet"
+
+CORNER: Final = "EVENTS AT"
+"""The heading above the names of the nodes. It reads on into those of the origins."""
+
+_LACKING: Final = re.compile(r"(?:(?<= lacks )|(?<= lack )|(?<= at most ))\d+")
+"""A number of missing events in a headline. Only the first gets its noun, to save room."""
 
 _PATHS: Final = {
     "push": "push",
@@ -58,6 +67,7 @@ def headline(replicas: ReplicaList, isolated: Collection[str] = ()) -> str:
         if predicate := _predicate(row, isolated):
             groups.setdefault(predicate, []).append(row)
     text = "; ".join(_sentence(rows, isolated) for rows in groups.values())
+    text = _LACKING.sub(lambda found: _counted(int(found[0]), "event"), text, count=1)
     if len(groups) > 1 and len(text) > HEADLINE_WIDTH:
         states = Counter(_trouble(row, isolated) for rows in groups.values() for row in rows)
         counts = ", ".join(f"{count} {state}" for state, count in states.items())
@@ -78,7 +88,7 @@ def _absence(row: Replica, isolated: Collection[str] = ()) -> str:
         return "isolated"
     if row.member_state == CUT_OFF:
         return "" if isolated else CUT_OFF  # The others are not at fault for an isolation.
-    return {"alive": "", "left": "stopped"}.get(row.member_state, "silent")
+    return "" if row.member_state == "alive" else row.member_state
 
 
 def _trouble(row: Replica, isolated: Collection[str]) -> str:
@@ -88,9 +98,17 @@ def _trouble(row: Replica, isolated: Collection[str]) -> str:
 
 def _sentence(rows: Sequence[Replica], isolated: Collection[str]) -> str:
     """The sentence for nodes that have the same trouble."""
-    names = " and ".join(row.name for row in rows)
-    subject = names if len(rows) <= NAMED_MAX else f"{len(rows)} nodes"
+    subject = _subject([row.name for row in rows])
     return f"{subject} {_predicate(rows[0], isolated, is_plural=len(rows) > 1)}"
+
+
+def _subject(names: Sequence[str]) -> str:
+    return " and ".join(names) if len(names) <= NAMED_MAX else f"{len(names)} nodes"
+
+
+def nodes_are(names: Sequence[str], state: str) -> str:
+    """Say that these nodes have a state: ``gary is dead``, or ``3 nodes are dead``."""
+    return f"{_subject(names)} {'is' if len(names) == 1 else 'are'} {state}"
 
 
 def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = False) -> str:
@@ -98,7 +116,7 @@ def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = Fal
     be, have, lack = ("are", "have", "lack") if is_plural else ("is", "has", "lacks")
     clauses = []
     if absence := _absence(row, isolated):
-        clauses.append(f"{be} {absence}")
+        clauses.append(f"{have if absence == 'left' else be} {absence}")
     if row.state == ReplicaState.BEHIND:
         clauses.append(f"{lack} {'at most ' if is_last_known(row) else ''}{row.lacks}")
     elif row.state == ReplicaState.DIFFERS:
@@ -108,16 +126,21 @@ def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = Fal
     return " and ".join(clauses)
 
 
-def state_of(row: Replica, *, is_brief: bool = False) -> str:
-    """The state of one replica, in words. A node that does not respond is never shown as current,
-    because it may have recorded events since its last report."""
-    if row.state == ReplicaState.BEHIND and is_last_known(row):
-        return f"lacks <={row.lacks}" if is_brief else f"lacks {row.lacks} at most"
-    if row.state == ReplicaState.BEHIND:
-        return f"lacks {row.lacks}"
-    if row.state == ReplicaState.CURRENT and is_last_known(row):
+def state_of(row: Replica) -> str:
+    """The state of one replica, in a word or two. A node that does not respond is never shown as
+    current, and has no exact number of missing events: it may have more than it last reported."""
+    if is_last_known(row) and row.state in (ReplicaState.CURRENT, ReplicaState.BEHIND):
         return _absence(row) or row.state
-    return row.state
+    return f"lacks {row.lacks}" if row.state == ReplicaState.BEHIND else row.state
+
+
+def events_of(row: Replica, origin: str) -> tuple[str, str]:
+    """A cell of the version vector in two parts: ``2`` and `` of 6``. The second part is empty if
+    the node lacks no event of this origin."""
+    if origin not in row.vector:
+        return "?", ""
+    has = row.vector[origin]
+    return str(has), f" of {has + row.missing[origin]}" if origin in row.missing else ""
 
 
 def age_words(age_s: float | None) -> str:
@@ -129,9 +152,9 @@ def age_words(age_s: float | None) -> str:
     return f"{age_s:.1f}s ago" if age_s < 1 else f"{ago(age_s)} ago"
 
 
-def origin_title(origin: str, replicas: ReplicaList) -> str:
+def origin_title(origin: str) -> str:
     """The heading of an origin's column."""
-    return f"{replicas.old_ids} old" if origin == OLD_IDS else origin
+    return "FROM old ids" if origin == OLD_IDS else f"FROM {origin}"
 
 
 def path_words(path: str) -> str:
@@ -140,48 +163,51 @@ def path_words(path: str) -> str:
 
 
 def received(replicas: ReplicaList) -> dict[str, str]:
-    """For each delivery path, its name and its number of events, such as ``gap repair 2``."""
-    paths = dict.fromkeys((*_PATHS, *replicas.received))
-    return {path: f"{path_words(path)} {replicas.received.get(path, 0)}" for path in paths}
+    """For each delivery path that was used, its number of events, such as ``2 by gap repair``."""
+    counts = dict.fromkeys(_PATHS, 0) | dict(replicas.received)
+    return {path: f"{count} by {path_words(path)}" for path, count in counts.items() if count}
 
 
 def delivery_words(delivery: Delivery) -> str:
-    """``larry 8-10 by anti-entropy``."""
-    seqs = "-".join(map(str, dict.fromkeys((delivery.first, delivery.last))))
-    return f"{delivery.origin} {seqs} by {path_words(delivery.path)}"
+    """``events 8-10 from larry by anti-entropy``."""
+    first, last = delivery.first, delivery.last
+    events = f"event {first}" if first == last else f"events {first}-{last}"
+    return f"{events} from {delivery.origin} by {path_words(delivery.path)}"
 
 
 def kept(replicas: ReplicaList, names_max: int | None = None) -> tuple[str, str]:
-    """Two texts: how many log events, and how many tombstones, the node still keeps. Each text
-    names up to ``names_max`` members that must catch up before this data can be dropped."""
+    """Two texts: how many events the node keeps to resend them, and how many tombstones. Each text
+    names up to ``names_max`` members that have not confirmed that their disk has this data."""
+    events, tombstones = _kept_counts(replicas)
     return (
-        _retained(replicas.log, "log event", names_max, None),
-        _retained(replicas.tombstones, "tombstone", names_max, TOMBSTONES_COUNTED_MAX),
+        events + _unconfirmed(replicas.log, names_max, None),
+        tombstones + _unconfirmed(replicas.tombstones, names_max, TOMBSTONES_COUNTED_MAX),
     )
 
 
 def kept_briefly(replicas: ReplicaList) -> str:
-    """One text: how many log events and tombstones the node still keeps, and which members must
-    catch up before this data can be dropped. The member that is furthest behind comes first."""
+    """The two texts of `kept` as one, without the number for each member."""
     waits = Counter(replicas.log.waits_for) + Counter(replicas.tombstones.waits_for)
-    names = ", ".join(name for name, _ in waits.most_common())
-    log = _counted(replicas.log.kept, "log event")
-    text = f"{log}, {_counted(replicas.tombstones.kept, 'tombstone')}"
-    return f"{text}; waiting for {names}" if names else text
+    text = ", ".join(_kept_counts(replicas))
+    if len(waits) > 1:
+        return f"{text}; {len(waits)} nodes have yet to confirm"
+    return f"{text}; {next(iter(waits))} has yet to confirm" if waits else text
+
+
+def _kept_counts(replicas: ReplicaList) -> tuple[str, str]:
+    events = _counted(replicas.log.kept, "event")
+    return f"{events} to resend", _counted(replicas.tombstones.kept, "tombstone")
 
 
 def _counted(count: int, noun: str) -> str:
     return f"{count} {noun}" if count == 1 else f"{count} {noun}s"
 
 
-def _retained(retained: Retained, noun: str, names_max: int | None, count_max: int | None) -> str:
-    text = _counted(retained.kept, noun)
+def _unconfirmed(retained: Retained, names_max: int | None, count_max: int | None) -> str:
     waits = sorted(retained.waits_for.items(), key=lambda wait: (-wait[1], wait[0]))
-    phrases: list[str] = []
-    for name, count in waits[:names_max]:
-        number = f"{count}+" if count == count_max else str(count)
-        verb = " waits" if count == 1 else " wait"
-        phrases.append(f"{number}{'' if phrases else verb} for {name}")
+    phrases = [
+        f"{count}{'+' if count == count_max else ''} by {name}" for name, count in waits[:names_max]
+    ]
     if unnamed := len(waits) - len(phrases):
-        phrases.append(f"+{_counted(unnamed, 'node')}")
-    return f"{text} ({', '.join(phrases)})" if phrases else text
+        phrases.append(f"some by {_counted(unnamed, 'other node')}")
+    return f" (not confirmed: {', '.join(phrases)})" if phrases else ""

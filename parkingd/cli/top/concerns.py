@@ -23,6 +23,9 @@ CHECKSUMS_GRACE_S: Final = 30.0
 second poll, so one of 15 consecutive polls finds them equal unless something is wrong.
 """
 
+NEEDS_ATTENTION: Final = "needs attention"
+"""The advice for a concern that is not critical."""
+
 CHECKSUMS: Final = "checksums"
 """The key of the concern about differing checksums."""
 
@@ -56,16 +59,15 @@ def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
     """A concern for each warning of the node, the most severe first. A node that has no warning but
     waits, for example for a silent member, gets one concern for that wait."""
     for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
-        advice = "act now" if row.is_critical else "see below"
+        advice = "act now" if row.is_critical else NEEDS_ATTENTION
         text, remedy = (with_node_named(it, status.node) for it in (row.text, row.remedy))
         yield Concern(f"warning {row.code}", text, advice, remedy, row.is_critical, grace_s=0.0)
     silent = [member.name for member in members if member.state in ("suspect", "dead")]
-    check = f"check {', '.join(silent)}" if silent else "see parkingd-ctl status"
     verdict = status.verdict or verdict_of(
         (), ready=status.ready, synced=status.synced, silent=silent, are_gates_served=True
     )
     if verdict.state == WAITING and status.isolated_s is None:  # The header shows an isolation.
-        yield Concern(WAITING, with_node_named(verdict.text, status.node), check)
+        yield Concern(WAITING, with_node_named(verdict.text, status.node), NEEDS_ATTENTION)
 
 
 def of_checksums(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
@@ -73,4 +75,6 @@ def of_checksums(groups: Sequence[EqualNodes] | None) -> Iterator[Concern]:
     if groups is not None and len(groups) > 1:
         names = ", ".join(name for group in groups[1:] for name in group.nodes)
         text = f"the replica of {names} differs from the others"
-        yield Concern(CHECKSUMS, text, "see panel 4", grace_s=CHECKSUMS_GRACE_S, is_routine=True)
+        yield Concern(
+            CHECKSUMS, text, "the replicas differ", grace_s=CHECKSUMS_GRACE_S, is_routine=True
+        )

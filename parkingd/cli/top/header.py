@@ -7,12 +7,14 @@ from typing import Final
 
 from parkingd.cli.text.error_text import wrapped
 from parkingd.cli.text.event_words import ago
-from parkingd.cli.top.concerns import Concern
+from parkingd.cli.text.replica_words import nodes_are
+from parkingd.cli.top.concerns import NEEDS_ATTENTION, Concern
 from parkingd.cli.top.ink import Glyphs, Line, Part, fit, line, sided, width_of
 from parkingd.cli.top.model import BUCKET_S, BUCKETS, MINUTE_BUCKETS, Model, Moment
 from parkingd.cli.top.panels import STATE_STYLES, clock, duration, plate_shown
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import LotCounts, Majority, Thresholds
+from parkingd.protocol.api.verdict import WAITING
 
 BAR_WIDTH_MAX: Final = 100
 """The maximum width of the bar: one column per percent."""
@@ -56,11 +58,11 @@ BADGES_HELP: Final = (
 )
 
 REPLICAS_HELP: Final = (
-    "Each row is the version vector of a node: how many events of each origin it has.",
-    "7 -2 means that it has the first 7, and lacks 2 that another node has.",
-    "AS OF is the age of the row; <= marks an upper bound. old: former replica ids.",
+    "Each row is the version vector of a node: how many events it has from each node.",
+    "7 of 9 means that it has the first 7, and that another node has all 9.",
+    "AS OF is the age of the row. A node gets a new replica id with a new disk.",
     "An event comes by push, or else by gap repair, anti-entropy or snapshot.",
-    "The log and the tombstones are kept until the disk of every member has them.",
+    "Events and tombstones are kept until every node confirms them on its disk.",
 )
 
 
@@ -113,9 +115,9 @@ def _occupancy_summary(model: Model) -> list[Part]:
 
 
 def _advice(model: Model, ui: Ui, now: Moment) -> Part:
-    """The most urgent advice, or a note that all is well."""
+    """The end of the headline: the node that is at fault, or else the most urgent advice."""
     if model.polled is None:
-        return "one moment"
+        return "connecting"
     if not ui.gives_advice and (model.lost is not None or model.is_stale(now, ui.interval_s)):
         return "last known"
     if model.lost is not None:
@@ -123,14 +125,17 @@ def _advice(model: Model, ui: Ui, now: Moment) -> Part:
     if model.is_stale(now, ui.interval_s):
         return f"check {model.node}", "warn"
     if isolations := model.isolations():
-        return f"{', '.join(isolations)} cut off", "warn"
+        return nodes_are(list(isolations), "isolated"), "warn"
+    for state, style in (("dead", "bad"), ("suspect", "warn")):
+        if names := [member.name for member in model.members if member.state == state]:
+            return nodes_are(names, state), style
     concerns = model.concerns()
     if not concerns:
         return "all is well", "good"
     worst = concerns[0]
     if not worst.is_overdue:
-        return "one moment"
-    return worst.advice if ui.gives_advice else "see below", _style(worst)
+        return WAITING
+    return worst.advice if ui.gives_advice else NEEDS_ATTENTION, _style(worst)
 
 
 def _style(concern: Concern) -> str:
@@ -200,7 +205,7 @@ def _connection_note(model: Model, ui: Ui, now: Moment) -> tuple[str, str] | Non
         return f"{model.node} is running, but has not responded since {since}", "warn"
     before = model.predecessor
     if before is not None and now.mono_s - before.at.mono_s < SWITCH_NOTE_S:
-        return f"{before.name} has fallen silent; the dashboard now watches {model.node}", "warn"
+        return f"{before.name} does not respond; the dashboard now watches {model.node}", "warn"
     return None
 
 
@@ -211,10 +216,7 @@ def _traffic_summary(model: Model) -> str:
     gates = model.traffic.gates
     came, left = sum(each.day_in for each in gates), sum(each.day_out for each in gates)
     text = f"last 24 hours: {came} {'car' if came == 1 else 'cars'} in, {left} out"
-    peak = model.traffic.peak(model.lot.inside)
-    if peak is not None:
-        text += f"; most inside: {peak[0]} at {clock(peak[1])[:5]}"
-    return text
+    return f"{text}; most inside: {model.traffic.peak(model.lot.inside)}"
 
 
 # --- the lot -------------------------------------------------------------------------------------
@@ -228,7 +230,7 @@ def lot_summary(model: Model, ui: Ui, now: Moment) -> str:
         return f"{model.cluster}, as last seen by {model.node} at {clock(model.polled.wall_ms)}"
     since_s = model.age_s(now) or 0.0
     source = ", in and out are net changes" if model.has_stream is False else ""
-    switch = "" if model.predecessor is None else f" since {model.predecessor.name} fell silent"
+    switch = "" if model.predecessor is None else f" instead of {model.predecessor.name}"
     place = (
         f"{model.cluster}, seen by {model.node}{switch}, up {duration(model.uptime_s + since_s)}"
     )

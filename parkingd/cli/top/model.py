@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Final, NamedTuple, TypeAlias, assert_never
 
 from parkingd.cli.top.concerns import Concern, of_checksums, of_status
-from parkingd.cli.top.reading import Event, Traffic, read, read_event, read_time_ms
+from parkingd.cli.top.reading import WARNING_ENDED, Event, Traffic, read, read_event, read_time_ms
 from parkingd.cli.top.sides import Side, cars_by_node, combined
 from parkingd.client.answers import (
     Digest,
@@ -419,7 +419,7 @@ def _with_events(model: Model, message: EventPage) -> Model:
         flows = _with_cars(flows, event.at_ms, int(direction == "in"), int(direction == "out"))
         if event.gate is not None and event.plate is not None:
             last_cars[event.gate] = LastCar(event.plate, direction, event.at_ms)
-    together = (*model.events, *events)
+    together = _appended(model.events, events)
     dropped = max(0, len(together) - EVENTS_MAX)
     return replace(
         model,
@@ -430,6 +430,18 @@ def _with_events(model: Model, message: EventPage) -> Model:
         last_cars=last_cars,
         flows=flows,
     )
+
+
+def _appended(known: Sequence[Event], new: Sequence[Event]) -> tuple[Event, ...]:
+    """The events in the order of their arrival, except that the end of a warning comes before the
+    events that followed it."""
+    events = list(known)
+    for event in new:
+        at = len(events)
+        while event.type == WARNING_ENDED and at and events[at - 1].at_ms > event.at_ms:
+            at -= 1
+        events.insert(at, event)
+    return tuple(events)
 
 
 def direction_of(type_: str) -> str | None:

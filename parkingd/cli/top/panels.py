@@ -219,7 +219,7 @@ def members(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("name", 0, lambda m: (m.name, "strong")),
         Column("heard", 7, heard, right=True),
         Column(
-            "trip ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", 46, right=True
+            "rtt ms", 7, lambda m: "-" if m.rtt_ms is None else f"{m.rtt_ms:.1f}", 46, right=True
         ),
         Column("gates", 5, lambda m: str(m.gates), right=True),
         Column("checksum", 8, checksum, from_width=56),
@@ -237,9 +237,9 @@ def _member_order(name: str, own_name: str) -> Callable[[Member], tuple[object, 
     match name:
         case "name":
             return lambda m: (m.name,)
-        case "last heard":
+        case "heard":
             return lambda m: (-m.last_heard_s, m.name)
-        case "round trip":
+        case "rtt":
             return lambda m: (-(m.rtt_ms or 0.0), m.name)
         case "gates":
             return lambda m: (-m.gates, m.name)
@@ -404,7 +404,10 @@ def stays(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         Column("gate", 0, lambda s: f"{s.gate} {names.get(s.gate, '')}", from_width=38),
     )
     head, rows = table(columns, chosen, width, ui.glyphs)
-    return Drawing("the longest", head, rows, seen_by=model.node)
+    is_partial = model.lot is not None and len(model.stays) < model.lot.inside
+    return Drawing(
+        f"the {len(model.stays)} longest" if is_partial else "", head, rows, seen_by=model.node
+    )
 
 
 def _weekday_time(wall_s: float, now: Moment) -> str:

@@ -17,7 +17,6 @@ from parkingd.cli.text.times import local_time
 from parkingd.core.plates.normalization import mask_plate
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.printable import printable
-from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
 
 _WHO_AND_WHY: Final = "[, by {by}][: {reason}]"
 _READING: Final = "[, read as {read_as}]"
@@ -62,7 +61,7 @@ TEMPLATES: Final = {
     "member_suspect": "{member} suspected[: {why}]",
     "member_alive": "{member} responds again",
     "member_dead": "{member} presumed dead[: {why}]",
-    "member_left": "{member} has shut down",
+    "member_left": "{member} left: it has shut down",
     "lot_founded": "car park founded with {spaces} spaces and {gates} gates",
     "setting": "{key} set to {new}[ (was {old})][, but the later {superseded_by} wins]"
     "[ until {until_ms}][, {hours}]" + _WHO_AND_WHY,
@@ -73,7 +72,7 @@ TEMPLATES: Final = {
     "replica_returned": "replica {returned} is in use again",
     "snapshot_joined": "merged a snapshot from {member}[, now {inside} inside]",
     "warning": "warning: {text}",
-    "warning_ended": f"warning ended {WARNING_DEBOUNCE_MS // 1_000}s earlier: {{text}}",
+    "warning_ended": "warning ended: {text}",
     "notice": "{text}",
     "capacity": "the capacity of {member} changed",
     "transfer": "spaces transferred by {member}",

@@ -19,11 +19,16 @@ from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin, get_ty
 from parkingd.cli.top.phrases import phrase_of
 from parkingd.formats.documents.last_day import LastDay
 from parkingd.formats.documents.printable import printable
+from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
 
 MINUTE_MS: Final = 60_000
 """Traffic is counted per minute."""
 
 HOUR_MINUTES: Final = 60
+
+WARNING_ENDED: Final = "warning_ended"
+"""A node records this event when a warning has stayed away for `WARNING_DEBOUNCE_MS`. The dashboard
+lists it at the time of the end, so that it does not seem to end a later fault."""
 
 T = TypeVar("T")
 
@@ -65,23 +70,18 @@ class Traffic:
     known."""
     gates: tuple[GateCars, ...]
     """The gates with cars, by number."""
-    counted_peak: tuple[int, int] | None = None
-    """By how many cars the day's peak exceeds the current occupancy, and when its quarter of an
-    hour began. Unlike `levels`, this includes a peak that lasted less than a minute."""
+    peak_excess: int = 0
+    """By how many cars the day's peak exceeds the current occupancy. Unlike `levels`, this includes
+    a peak that lasted less than a minute."""
 
     def levels(self, inside: int) -> list[int | None]:
         """The cars inside at the end of each minute. ``inside``: the cars that are inside now."""
         return [None if more is None else max(0, inside - more) for more in self.grown]
 
-    def peak(self, inside: int) -> tuple[int, int] | None:
-        """The peak occupancy, and the wall milliseconds at which it was first reached."""
-        levels = [-1 if level is None else level for level in self.levels(inside)]
-        most = max(levels, default=-1)
-        if self.counted_peak is not None and inside + self.counted_peak[0] > most:
-            return inside + self.counted_peak[0], self.counted_peak[1]
-        if most < 0:
-            return None
-        return most, self.ends_ms - (len(levels) - levels.index(most)) * MINUTE_MS
+    def peak(self, inside: int) -> int:
+        """The peak occupancy. It has no time, because the shared counts know only its quarter of an
+        hour."""
+        return max((inside + self.peak_excess, *filter(None, self.levels(inside))))
 
 
 def read_traffic(day: LastDay, now_ms: int) -> Traffic:
@@ -100,12 +100,15 @@ def read_traffic(day: LastDay, now_ms: int) -> Traffic:
         GateCars(gate, hour_in[gate], hour_out[gate], day_in[gate], day_out[gate])
         for gate in sorted(day_in.keys() | day_out.keys())
     )
-    return Traffic((numbers[-1] + 1) * day.slot_ms, tuple(day.grown(now_ms)), gates, day.peak)
+    ends_ms = (numbers[-1] + 1) * day.slot_ms
+    return Traffic(ends_ms, tuple(day.grown(now_ms)), gates, day.peak_excess)
 
 
 def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:
     """One event. An event without a readable time gets the time of its arrival."""
     at_ms = read_time_ms(item.get("time"), arrived_ms)
+    if item.get("type") == WARNING_ENDED:
+        at_ms -= WARNING_DEBOUNCE_MS
     phrases = {"phrase": phrase_of(item), "masked_phrase": phrase_of(item, is_masked=True)}
     event = read(Event, {**item, "at_ms": at_ms, **phrases, "dot": None})
     match item.get("dot"):

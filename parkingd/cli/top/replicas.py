@@ -78,7 +78,7 @@ def _received(answer: ReplicaList) -> Line:
     parts: list[Part] = []
     for path, text in words.received(answer).items():
         parts += [(text, path_style(path) if path in recent else "plain"), ", "]
-    return _labelled(answer, "received", *parts[:-1])
+    return _labelled(answer, "received", *parts[:-1] or [words.NOTHING_RECEIVED])
 
 
 def _kept(answer: ReplicaList, width: int, *, is_brief: bool) -> list[Line]:
@@ -103,7 +103,7 @@ def _deliveries(answer: ReplicaList) -> list[Line]:
     return [
         _labelled(
             answer,
-            "" if at else "last got",
+            "" if at else "latest",
             (f"{words.age_words(delivery.age_s):<9}", "dim"),
             (words.delivery_words(delivery), path_style(delivery.path)),
         )

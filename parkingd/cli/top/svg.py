@@ -8,7 +8,7 @@ are drawn as shapes, because fonts leave gaps between them.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from html import escape
 from itertools import groupby
 from typing import Final, NamedTuple
@@ -43,10 +43,16 @@ _FONTS: Final = "ui-monospace, 'DejaVu Sans Mono', 'Liberation Mono', Menlo, Con
 
 def svg(rows: Sequence[Row], title: str, description: str) -> str:
     """The SVG document. ``title`` and ``description`` are for screen readers."""
+    body = (shape for number, row in enumerate(rows) for shape in shapes(number, row))
+    return document(rows, body, title, description)
+
+
+def document(rows: Sequence[Row], elements: Iterable[str], title: str, description: str) -> str:
+    """Put these elements on a background that has the size of the rows."""
     columns = max((len(row) for row in rows), default=0)
     width = _number(columns * CELL_WIDTH + 2 * MARGIN)
     height = len(rows) * CELL_HEIGHT + 2 * MARGIN
-    body = "\n".join(shape for number, row in enumerate(rows) for shape in _shapes(number, row))
+    body = "\n".join(elements)
     return f"""\
 <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" \
 width="{width}" height="{height}" role="img" aria-labelledby="title desc">
@@ -61,7 +67,7 @@ shape-rendering="crispEdges">
 """
 
 
-def _shapes(number: int, row: Row) -> Iterator[str]:
+def shapes(number: int, row: Row) -> Iterator[str]:
     """One row: a text element for each run of one style, on a rectangle if it is reversed."""
     y = MARGIN + number * CELL_HEIGHT
     column = 0

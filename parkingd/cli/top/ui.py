@@ -30,7 +30,7 @@ class Panel(Enum):
 
 
 SORTS: Final[Mapping[Panel, tuple[str, ...]]] = {
-    Panel.MEMBERS: ("trouble", "name", "last heard", "round trip", "gates"),
+    Panel.MEMBERS: ("trouble", "name", "heard", "rtt", "gates"),
     Panel.GATES: ("number", "trouble", "owner", "epoch", "last car"),
 }
 """The sort orders of each sortable panel. The first is the default."""

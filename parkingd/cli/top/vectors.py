@@ -2,11 +2,13 @@
 
 The table has the first of these forms that fits:
 
-1. Each cell has the sequence number, then a minus sign and the number of missing events. The
-   headings are the names of the origins.
+1. A cell says how many events of the origin the node has, such as ``7`` or ``7 of 9``. The headings
+   are the names of the origins.
 2. The same, but the nodes are numbered, and the headings are those numbers.
 3. A cell has only the number of missing events. The column OWN has each node's own sequence number.
    If even that is too wide, origins are left out: first those whose events every node has.
+
+A line below the table explains forms 2 and 3.
 """
 
 from __future__ import annotations
@@ -19,13 +21,10 @@ from parkingd.cli.top.ink import Glyphs, Line, Part, line, width_of
 from parkingd.client.answers import Replica, ReplicaList
 from parkingd.protocol.api.replica_outcomes import OLD_IDS, ReplicaState
 
-CORNER: Final = "NODE \\ ORIGIN"
-
 NAME_WIDTH_MAX: Final = 12
 """The maximum width of a name in a table with numbered nodes. A longer name loses its beginning,
 because names usually differ at their ends."""
 
-LACK_WIDTH_MIN: Final = 3
 STATE_WIDTH_MIN: Final = 8
 AGE_WIDTH_MIN: Final = 8
 """The minimum widths of the state and the age, so that no column moves when a node falls behind."""
@@ -59,9 +58,11 @@ def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int, glyphs: 
     checksum = _Column(
         "CHECKSUM", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8
     )
-    names = _Column(CORNER, [[_mark(row, replicas), (row.name, "strong")] for row in replicas])
+    names = _Column(
+        words.CORNER, [[_mark(row, replicas), (row.name, "strong")] for row in replicas]
+    )
     numbered = _numbered_names(replicas, glyphs)
-    by_name = [_seqs(it, words.origin_title(it, replicas), replicas) for it in replicas.origins]
+    by_name = [_seqs(it, words.origin_title(it), replicas) for it in replicas.origins]
     by_number = [_seqs(it, _short_title(it, replicas), replicas) for it in replicas.origins]
     forms = (
         ([names, *by_name, state, *inside, age, checksum], 2, ""),
@@ -70,7 +71,7 @@ def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int, glyphs: 
         (
             [numbered, *by_number, state, *inside, age],
             1,
-            _legend("each column is an origin", replicas),
+            _legend("column 1 has the events from node 1", replicas),
         ),
     )
     for columns, gap, legend in forms:
@@ -82,8 +83,7 @@ def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int, glyphs: 
 def _lacks_only(
     replicas: ReplicaList, names: _Column, states: Sequence[_Column], width: int, glyphs: Glyphs
 ) -> Vectors:
-    ages = [[(text.removesuffix(" ago"), style)] for text, style in map(_age, replicas)]
-    after = [*states, _Column("AGE", ages, right=True)]
+    after = [*states, _Column("AS OF", [[_age(row)] for row in replicas])]
     lacks = {origin: _lacks(origin, replicas, glyphs) for origin in replicas.origins}
     before = [names, _own(replicas, str)]
     if _total_width([*before, *lacks.values(), *after], 1) > width:
@@ -93,9 +93,9 @@ def _lacks_only(
     for origin in reversed(most_needed_first):
         if _total_width([*before, *lacks.values(), *after], 1) > width:
             del lacks[origin]
-    legend = _legend("cells: events lacking, by origin", replicas)
+    legend = _legend("column 1: missing events from node 1", replicas)
     if hidden := len(replicas.origins) - len(lacks):
-        legend = f"{hidden} origins do not fit; {legend}"
+        legend = f"{hidden} columns do not fit; {legend}"
     return _drawn([*before, *lacks.values(), *after], 1, legend)
 
 
@@ -105,22 +105,18 @@ def _own(replicas: ReplicaList, shown: Callable[[int], str]) -> _Column:
 
 
 def _legend(text: str, replicas: ReplicaList) -> str:
-    return f"{text}; old: {replicas.old_ids} former ids" if replicas.old_ids else text
+    return f"{text}; old: {replicas.old_ids} old replica ids" if replicas.old_ids else text
 
 
 def _seqs(origin: str, title: str, replicas: ReplicaList) -> _Column:
     """The column of one origin, with the sequence numbers aligned above each other."""
-    lacks = [f" -{row.missing[origin]}" if origin in row.missing else "" for row in replicas]
-    lack_width = max(LACK_WIDTH_MIN, *map(len, lacks))
+    counts = [words.events_of(row, origin) for row in replicas]
+    seq_width = max(len(seq) for seq, _ in counts)
     cells: list[list[Part]] = []
-    for row, lack in zip(replicas, lacks, strict=True):
-        style = "strong" if row.name == origin else "plain"
-        seq = str(row.vector.get(origin, "?"))
-        is_old = words.is_last_known(row)
-        cells.append([(seq, "dim" if is_old else style), (lack.ljust(lack_width), "warn")])
-    seq_width = max(_width(cell) for cell in cells) - lack_width
-    title = title.rjust(seq_width).ljust(seq_width + lack_width)
-    return _Column(title, cells, right=True)
+    for row, (seq, of_all) in zip(replicas, counts, strict=True):
+        style = "dim" if words.is_last_known(row) else "strong" if row.name == origin else "plain"
+        cells.append([(seq.rjust(seq_width), style), (of_all, "warn")])
+    return _Column(title, cells)
 
 
 def _lacks(origin: str, replicas: ReplicaList, glyphs: Glyphs) -> _Column:
@@ -161,7 +157,7 @@ def _mark(row: Replica, replicas: ReplicaList) -> str:
 
 def _state(row: Replica) -> tuple[str, str]:
     style = "good" if words.is_well(row) else "warn"
-    return words.state_of(row, is_brief=True), "bad" if row.state == ReplicaState.DIFFERS else style
+    return words.state_of(row), "bad" if row.state == ReplicaState.DIFFERS else style
 
 
 def _age(row: Replica) -> tuple[str, str]:

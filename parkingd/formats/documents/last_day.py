@@ -64,9 +64,8 @@ class LastDay:
         shared counts."""
         self._counted_ms: int | None = None
         """The start of the shared counts; None: there are none."""
-        self.peak: tuple[int, int] | None = None
-        """By how many cars the day's peak exceeds the current occupancy, and the start of the first
-        quarter with that peak. None if the shared counts show no change in occupancy."""
+        self.peak_excess = 0
+        """By how many cars the day's peak exceeds the current occupancy, by the shared counts."""
 
     @property
     def has_begun(self) -> bool:
@@ -112,13 +111,12 @@ class LastDay:
         for count in starmap(GateCount, counts["gates"]):
             corrected[count.quarter * size].entries[count.gate] += count.entries
             corrected[count.quarter * size].exits[count.gate] += count.exits
-        self.peak, grown = None, 0
+        self.peak_excess, grown = 0, 0
         for change in starmap(LotCount, reversed(counts["lot"])):
             corrected[change.quarter * size].more += change.more
-            if (at_ms := change.quarter * QUARTER_MS) <= now_ms:
+            if change.quarter * QUARTER_MS <= now_ms:
                 grown += change.more
-                if self.peak is None or change.rise - grown >= self.peak[0]:
-                    self.peak = change.rise - grown, at_ms
+                self.peak_excess = max(self.peak_excess, change.rise - grown)
         begins_ms = (number * self.slot_ms for number in corrected)
         self._counted_ms = min([counts["known_ms"] or now_ms, *begins_ms])
         for number, own in self._slots.items():

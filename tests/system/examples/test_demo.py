@@ -161,7 +161,7 @@ def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own(
 
     try:
         until_shown("seen by larry")
-        for key, shown in ((b"i", "harry is isolated"), (b"f", "harry is silent")):
+        for key, shown in ((b"i", "harry is isolated"), (b"f", "harry is (suspect|dead)")):
             until_shown("3 alive")
             window.type(key)
             until_shown(shown)
@@ -170,7 +170,7 @@ def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own(
             until_shown(r"n next *\n")
         until_shown("3 alive")
         window.type(b"nx")
-        until_shown("seen by (gary|harry) since larry fell silent")
+        until_shown("seen by (gary|harry) instead of larry")
         until_shown("dead +larry")
         window.type(b"q")
         window.until(lambda: window.process.poll() is not None, "ended")

@@ -177,7 +177,8 @@ def test_a_new_car_is_shown_and_the_frame_follows_the_window_size(cluster: Clust
         window.until_shown("q quit", "1/100", "entered", "local")
         assert len(window.screen.lines[-1]) <= 120
         window.until(lambda: window.screen.lines[-1].startswith("q quit"), "the last line is used")
-        window.until_shown("99 of 100 spaces free", "1 car in, 0 out")
+        window.until_shown("99 of 100 spaces free", "1 car in, 0 out; most inside: 1")
+        assert "most inside: 1 at" not in window.screen.text
         window.resize(40, 10)
         window.until_shown("40x10 is too small")
         window.resize(80, 24)
@@ -220,8 +221,8 @@ def test_without_a_name_the_dashboard_goes_on_with_a_node_of_the_same_car_park(
             named.until_shown(f"seen by {first.name}")
             first.end(signal.SIGKILL)
             named.until_shown("DISCONNECTED", f"seen by {first.name}")
-        switch = f"seen by {second.name} since {first.name} fell silent"
-        free.until_shown(switch, f"{first.name} is silent", "4 served")
+        switch = f"seen by {second.name} instead of {first.name}"
+        free.until_shown(switch, f"{first.name} is dead", "4 served")
         free.leave()
 
 
@@ -231,7 +232,7 @@ def test_without_a_name_the_dashboard_leaves_a_frozen_node(cluster: Cluster) -> 
         window.until_shown("all 2 equal", "seen by")
         first, second = (gary, harry) if "seen by gary" in window.screen.text else (harry, gary)
         with frozen(first):
-            window.until_shown(f"{first.name} is silent", f"{second.name} received", "4 served")
+            window.until_shown(f"{first.name} is dead", f"{second.name} received", "4 served")
             second.read("track", "LATER1", 1)
             window.type(b"/LATER1\r")
             window.until_shown("LATER1 entered")
@@ -245,11 +246,11 @@ def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> Non
         larry.read("isolate", "10m")
         gary.read("track", "HERE1", 1)
         larry.read("track", "THERE1", 2)
-        window.until_shown("larry is isolated", "; gary lacks", "CARS", "for larry", "1/100")
+        window.until_shown("larry is isolated", "; gary lacks", "CARS", "by larry", "1/100")
         both = r"larry is isolated and lacks \d+; gary lacks \d+ "
         until(lambda: re.search(both, ctl(cluster, larry, "top", "--once").out), "larry shows both")
         with frozen(larry):
-            window.until_shown("larry is silent and lacks at most")
+            window.until_shown("larry is dead and lacks at most")
         larry.read("isolate", "off")
         window.until_shown("all 2 equal", "2/100")
         window.type(b"/THERE1\r")

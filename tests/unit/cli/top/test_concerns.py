@@ -46,35 +46,36 @@ def test_a_healthy_cluster_has_no_concerns() -> None:
 
 def test_a_quick_restart_of_a_node_is_not_degraded() -> None:
     line = first_line(folded(polled(100), silent(103, 3)))
-    assert "one moment" in line
+    assert "joe is dead" in line
     assert "DEGRADED" not in line
 
 
 def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
     line = first_line(folded(silent(100, GRACE_S)))
-    assert "check joe" in line
+    assert "joe is dead" in line
     assert "DEGRADED" in line
 
 
 @pytest.mark.parametrize(
-    ("more", "says"),
+    "more",
     [
-        ({"warnings": ["a daemon without codes"]}, "see below"),
-        ({"warnings": ["any text"], "warning_codes": ["slow_disk"]}, "see below"),
-        ({"warnings": ["any text"], "warning_codes": ["of_a_later_version"]}, "see below"),
-        ({"ready": False}, "see parkingd-ctl status"),
-        ({"synced": False}, "see parkingd-ctl status"),
-        ({"verdict": {"state": "waiting", "text": "any text"}}, "see parkingd-ctl status"),
+        {"warnings": ["a daemon without codes"]},
+        {"warnings": ["any text"], "warning_codes": ["slow_disk"]},
+        {"warnings": ["any text"], "warning_codes": ["of_a_later_version"]},
+        {"ready": False},
+        {"synced": False},
+        {"verdict": {"state": "waiting", "text": "any text"}},
     ],
 )
 def test_a_warning_is_degraded_at_once_and_waiting_after_a_grace_period(
-    more: dict[str, Any], says: str
+    more: dict[str, Any],
 ) -> None:
     model = folded(polled(100), polled(101, **more))
     assert ("DEGRADED" in first_line(model)) == ("warnings" in more)
+    assert ("· waiting " in first_line(model)) == ("warnings" not in more)
     model = after(model, polled(101 + GRACE_S, **more))
     assert "DEGRADED" in first_line(model)
-    assert says in first_line(model)
+    assert "needs attention" in first_line(model)
     assert "all is well" in first_line(after(model, polled(102 + GRACE_S)))
 
 
@@ -104,7 +105,7 @@ def test_briefly_differing_checksums_are_not_a_concern() -> None:
 def test_overbooking_needs_an_operator() -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
     line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
-    assert line.startswith("gary: full, 3 cars more than spaces · see below ")
+    assert line.startswith("gary: full, 3 cars more than spaces · needs attention ")
 
 
 def warned(*rows: tuple[str, str, str], **more: Any) -> Model:

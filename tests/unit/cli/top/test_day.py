@@ -144,7 +144,7 @@ def test_the_peak_is_that_of_the_report_although_no_minute_ended_with_it() -> No
     last = NOON_MS // quarter_ms - 1
     lot = [[last - 8, 2, 2], [last - 4, 1, 6], [last - 2, 0, 5], [last, -1, 0]]
     day.take_counts({"known_ms": NOON_MS, "gates": [], "lot": lot}, NOON_MS)
-    assert read_traffic(day, NOON_MS).peak(2) == (8, (last - 4) * quarter_ms)
+    assert read_traffic(day, NOON_MS).peak(2) == 8
 
 
 def test_the_total_includes_gates_that_do_not_fit() -> None:

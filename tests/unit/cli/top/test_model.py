@@ -247,3 +247,13 @@ def test_the_quorum_state_is_read_if_present() -> None:
     quorum = {"heard": True, "round_ms": 4, "behind": 2, "exits_waiting": 0}
     assert folded(polled(1, majority=quorum)).majority == Majority(**quorum)
     assert folded(polled(1)).majority is None
+
+
+def test_the_end_of_a_warning_is_listed_when_it_ended_and_so_before_a_later_fault() -> None:
+    page = event_page(20, (9, "entered", "A", 1), (19, "member_dead", "", 0))
+    model = after(after(Model(), page), event_page(20, (20, "warning_ended", "", 0)))
+    assert [(it.type, (it.at_ms - NOON_MS) // 1_000) for it in model.events] == [
+        ("entered", 9),
+        ("warning_ended", 10),
+        ("member_dead", 19),
+    ]

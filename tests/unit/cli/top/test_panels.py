@@ -85,7 +85,7 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
     assert ("last hour" in shown) == (size.height >= 32)
-    assert "harry is silent and lacks at most 2" in shown
+    assert "harry is suspect and lacks at most 2" in shown
     assert "q quit" in shown
 
 
@@ -95,7 +95,7 @@ def test_80x24_shows_the_main_columns_and_all_of_a_small_cluster() -> None:
         assert word in shown, word
     for word in (
         "out HDX2204 18s",
-        "2043 -1",
+        "2043 of 2044",
         "gary → larry",
         "8b7fdcc7",
         "5d31c20a",
@@ -143,7 +143,7 @@ def test_a_nearly_empty_curve_gives_up_its_space(grown: tuple, inside: int, is_s
 
 
 def test_wider_windows_show_more() -> None:
-    for word in ("TRIP", "EPOCH"):
+    for word in ("RTT", "EPOCH"):
         assert word in text(demo_model(), Size(170, 48)), word
     assert "10.0.0.3:7744" not in text(demo_model(), Size(80, 24))
     assert "10.0.0.3:7744" in text(demo_model(), Size(200, 60))
@@ -329,7 +329,7 @@ def test_help_names_every_key_of_the_footer() -> None:
     shown = text(demo_model(), ui=Ui(help=True))
     for key in ("q,", "?", "tab", "1-6", "j k", "s  ", "/", "space", "+ -", "m  ", "Ctrl-Z"):
         assert key in shown, key
-    assert "until the disk of every member has them" in shown
+    assert "until every node confirms them" in shown
     assert UNICODE.ellipsis not in shown
 
 

@@ -61,16 +61,18 @@ PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry"
 def test_the_default_view_at_80x24_shows_a_partition() -> None:
     lines = words(showing(PARTITION))
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
-    assert "larry is silent and lacks at most 3" in lines[first]
+    assert "larry is dead and lacks at most 3 events" in lines[first]
     assert lines[first + 1 : first + 7] == [
-        "NODE \\ ORIGIN gary harry larry STATE AS OF CHECKSUM",
+        "EVENTS AT FROM gary FROM harry FROM larry STATE AS OF CHECKSUM",
         "* gary 20 20 20 current now abababab",
         "harry 20 20 20 current now abababab",
-        "larry 18 -2 19 -1 20 lacks <=3 14s ago abababab",
-        "gary received push 40, gap repair 2, anti-entropy 3, snapshot 0",
-        "gary keeps 3 log events, 45000 tombstones; waiting for larry",
+        "larry 18 of 20 19 of 20 20 dead 14s ago abababab",
+        "gary received 40 by push, 2 by gap repair, 3 by anti-entropy",
+        "gary keeps 3 events to resend, 45000 tombstones; larry has yet to confirm",
     ]
-    assert "45000 tombstones (1000+ wait for larry)" in words(showing(PARTITION), ui=CHOSEN)
+    assert "45000 tombstones (not confirmed: 1000+ by larry)" in words(
+        showing(PARTITION), ui=CHOSEN
+    )
 
 
 def test_a_delivery_is_listed_under_its_receiver_and_not_in_the_title() -> None:
@@ -78,7 +80,7 @@ def test_a_delivery_is_listed_under_its_receiver_and_not_in_the_title() -> None:
     model = showing(answer(["gary", "larry"]) | {"deliveries": [healed | {"age_s": 4.0}]})
     assert "all 2 equal ─" in text(model)
     lines = words(model, ui=replace(CHOSEN, maximised=True))
-    assert "gary last got 4s ago larry 8-9 by anti-entropy" in lines
+    assert "gary latest 4s ago events 8-9 from larry by anti-entropy" in lines
 
 
 ROWS = [
@@ -123,30 +125,30 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
     lines = words(model, size, CHOSEN)
     shown = "\n".join(lines)
     for name in TEN:
-        assert re.search(rf"{name} .*(current|lacks <=3112)", shown), name
-    (behind,) = (each for each in lines if re.search("lacks <=3112 14s", each))
-    assert len(re.findall(r"[ -]345 ", behind.replace(" ", "  "))) == 9
-    for phrase in ("old: 312 former ids", "push 40", "1000+ wait for parkingd-7"):
+        assert re.search(rf"{name} .*(current|dead)", shown), name
+    (behind,) = (each for each in lines if re.search("dead 14s ago", each))
+    assert len(re.findall(r" 345\b|1234222 of 1234567", behind)) == 9
+    for phrase in ("old: 312 old replica ids", "40 by push", "1000+ by parkingd-7"):
         assert phrase in shown
     assert "do not fit" not in shown
 
 
 def test_the_default_view_of_ten_nodes_shows_the_one_that_is_behind() -> None:
     model = showing(answer(TEN, **{TEN[7]: cut_off({TEN[0]: 5})}))
-    assert re.search(r"8 parkingd-7 .* lacks <=5", text(model))
+    assert re.search(r"8 parkingd-7 .* dead", text(model))
 
 
 def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
     names = [f"node-{number:02}" for number in range(30)]
     model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
     shown = text(model, ui=CHOSEN)
-    assert re.search(r"node-01 .* 77 lacks <=77", shown)
-    assert re.search(r"\d+ origins do not fit", shown)
+    assert re.search(r"node-01 .* 77 dead", shown)
+    assert re.search(r"\d+ columns do not fit", shown)
 
 
 def test_many_nodes_in_trouble_are_counted() -> None:
     changes = {name: cut_off({TEN[0]: 1}) for name in TEN[1:4]} | {TEN[5]: ROWS[3]}
-    assert "of 10 nodes, 3 silent, 1 different" in text(showing(answer(TEN, **changes)))
+    assert "of 10 nodes, 3 dead, 1 different" in text(showing(answer(TEN, **changes)))
 
 
 def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
@@ -184,15 +186,15 @@ LARRY = side("larry", 7, "6 4 10, 6 4 10, 7 4 14", isolated_s=27.5)
 def test_a_partition_looks_the_same_from_both_sides(sides: tuple[Side, ...]) -> None:
     model = after(demo_model(), Replicated(NOW, sides[0].replicas, sides))
     lines = [each.removeprefix("* ") for each in words(model)]
-    assert "larry cut off" in lines[0]
+    assert "larry is isolated" in lines[0]
     assert lines[1].startswith("larry is isolated for another 27s")
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
-    assert "larry is isolated and lacks 2; gary and harry lack 4" in lines[first]
+    assert "larry is isolated and lacks 2 events; gary and harry lack 4" in lines[first]
     assert lines[first + 1 : first + 5] == [
-        "NODE \\ ORIGIN gary harry larry STATE CARS AS OF CHECKSUM",
-        "gary 8 5 10 -4 lacks 4 2 now 00000023",
-        "harry 8 5 10 -4 lacks 4 2 now 00000023",
-        "larry 7 -1 4 -1 14 lacks 2 7 now 00000025",
+        "EVENTS AT FROM gary FROM harry FROM larry STATE CARS AS OF CHECKSUM",
+        "gary 8 5 10 of 14 lacks 4 2 now 00000023",
+        "harry 8 5 10 of 14 lacks 4 2 now 00000023",
+        "larry 7 of 8 4 of 5 14 lacks 2 7 now 00000025",
     ]
 
 
@@ -212,7 +214,7 @@ def test_a_new_replica_id_on_one_side_is_not_compared_with_the_former_one() -> N
 @pytest.mark.slow
 def test_a_node_that_responds_nowhere_keeps_an_upper_bound_and_lacks_no_own_event() -> None:
     model = after(demo_model(), Replicated(NOW, LARRY.replicas, (LARRY, GARY)))
-    assert "harry 6 -2 5 10 -4 lacks <=6 ? 14s ago -" in words(model)
+    assert "harry 6 of 8 5 10 of 14 dead ? 14s ago -" in words(model)
 
 
 @pytest.mark.slow
@@ -240,23 +242,45 @@ def test_another_node_is_announced_and_does_not_inherit_the_vectors() -> None:
     poll.status["node"] = "harry"
     model = after(demo_model(), poll)
     assert model.replicas is None
-    assert drawn(model)[1] == "gary has fallen silent; the dashboard now watches harry"
+    assert drawn(model)[1] == "gary does not respond; the dashboard now watches harry"
     later = replace(model, predecessor=model.predecessor._replace(at=moment(0)))
-    assert "has fallen silent" not in text(later)
-    assert "seen by harry since gary fell silent" in text(later)
+    assert "does not respond" not in text(later)
+    assert "seen by harry instead of gary" in text(later)
+
+
+@pytest.mark.parametrize("state", ["suspect", "dead"])
+def test_a_member_has_one_state_in_the_headline_and_in_both_panels(state: str) -> None:
+    model = showing(answer(TRIO, harry=cut_off({"gary": 1}) | {"member_state": state}))
+    members = tuple(
+        replace(it, state=state if it.name == "harry" else "alive") for it in model.members
+    )
+    lines = words(replace(model, members=members))
+    assert f"· harry is {state} " in lines[0]
+    assert any(each.startswith(f"{state} harry ") for each in lines)
+    assert any(re.match(f"harry 19 of 20 .* {state} ", each) for each in lines)
+
+
+def test_every_table_calls_the_checksum_by_that_name_and_tsv_keeps_root() -> None:
+    digest = {"kind": "Digest", "items": [{"root": "ab", "nodes": TRIO}], "unreachable": []}
+    status = {"kind": "Status", "lot": {"root": "ab"}}
+    for document in (PARTITION, digest, status, {"kind": "Lot", "root": "ab"}):
+        table = "\n".join(as_table(document, False)).lower()
+        assert "checksum" in table
+        assert "root" not in table
+        assert "root" in "\n".join(as_tsv(document))
 
 
 def test_the_command_prints_the_same_figures() -> None:
     assert list(as_table(PARTITION, False)) == [
-        "larry is silent and lacks at most 3",
+        "larry is dead and lacks at most 3 events",
         "",
-        "NODE \\ ORIGIN  gary   harry  larry  STATE            AS OF    ROOT",
-        "gary           20     20     20     current          now      abababab",
-        "harry          20     20     20     current          now      abababab",
-        "larry          18 -2  19 -1  20     lacks 3 at most  14s ago  abababab",
+        "EVENTS AT  FROM gary  FROM harry  FROM larry  STATE    AS OF    CHECKSUM",
+        "gary       20         20          20          current  now      abababab",
+        "harry      20         20          20          current  now      abababab",
+        "larry      18 of 20   19 of 20    20          dead     14s ago  abababab",
         "",
-        "received  push 40, gap repair 2, anti-entropy 3, snapshot 0",
-        "kept      3 log events (3 wait for larry)",
-        "          45000 tombstones (1000+ wait for larry)",
+        "received  40 by push, 2 by gap repair, 3 by anti-entropy",
+        "keeps     3 events to resend (not confirmed: 3 by larry)",
+        "          45000 tombstones (not confirmed: 1000+ by larry)",
     ]
     assert list(as_tsv(PARTITION))[-1].endswith("\tgary:18,harry:19,larry:20\tgary:2,harry:1")
