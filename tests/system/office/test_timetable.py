@@ -1,4 +1,5 @@
-"""The steps of docs/office/timetable.md in a browser, and what cars then meet."""
+"""The steps of docs/office/timetable.md and docs/office/tickets.md#a-limit-for-a-group in a
+browser, and what cars then meet."""
 
 from __future__ import annotations
 
