@@ -22,7 +22,8 @@ LAST_SEEN_S: Final = 2.8
 LATE_EVENT_S: Final = 6.8
 LOST_S: Final = 8
 """The times from the reading of a car that drives through: to its last frame, to the event that
-repeats this frame, and to the end of its track."""
+repeats this frame, and to the end of its track. The lane is free before that event, so a pulse for
+it goes to the next driver or to no car."""
 
 TAG_READER: Final = f"gate-{SIDE_ENTRANCE}-2"
 

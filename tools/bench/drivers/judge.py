@@ -1,7 +1,21 @@
 """Judges a day from outside: by the plan, the relays' pulses and the messages that have arrived.
 
-It knows no warning code and no timer of the product. docs/internals/benchmark.md defines the
-figures.
+It knows no warning code and no timer of the product. `Verdict` defines the figures.
+
+A holder *waits* if the first attempt brings no pulse. The cause is taken from the plan: a fault, a
+misreading, a second visit, a late plate, or none. A *run* is at least `RUN_DRIVERS` holders who
+wait at one gate for one cause.
+
+These messages are *needed*:
+
+- the first message about a driver who waits, whether holder or stranger;
+- a warning that names the gate or its broker, from the first waiting holder until `TOLD_S` after
+  the last;
+- a warning that names a machine while one is dead, or says that the stuck relay stays on, until
+  `AFTERMATH_S` after the fault;
+- the all-clear of such a warning, within `TOLD_S` after the end of its fault.
+
+No message may blame a relay that works, or repeat a title for one cause.
 """
 
 from __future__ import annotations
@@ -96,11 +110,14 @@ class Matter(NamedTuple):
 
 class Verdict(NamedTuple):
     delayed_holders: Counter[str]
-    """Cause -> the holders without a pulse within `PROMPT_S`."""
+    """Cause -> the holders without a pulse within `PROMPT_S` after the camera has read the plate.
+    Entries and exits count, also during an outage."""
     admitted_strangers: int
+    """The strangers with any pulse while they are at the gate."""
     runs: list[Matter]
-    """The matters of which somebody must be told."""
+    """The matters of which somebody must be told: runs of waiting holders, and stuck relays."""
     untold_runs: list[Matter]
+    """Those without a needed message about the matter or one of its holders by `Matter.due_s`."""
     needless_messages: list[Message]
     forgotten_holders: dict[Driver, str]
     """The holders without a pulse or a message within `HELPED_S`, each with the cause."""

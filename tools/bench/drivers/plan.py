@@ -3,7 +3,13 @@
 Times are seconds since the day began. The plan does not depend on the product: a driver has the
 lane for a planned time, with or without a pulse, so every version meets the same day. That time is
 longer for a driver who has a reason to wait. Only a driver who has had no pulse presents a tag, or
-tries again.
+tries again, with the same reading.
+
+A driver has a reason to wait during an outage, and at an entrance also as a stranger, after a
+misreading or on a second visit. Misreadings have the errors of the simulated cameras, and strangers
+come from the holders' district.
+
+The timers of the alarm run in real time, so a `Schedule` has only the eventful stretches of a day.
 """
 
 from __future__ import annotations
@@ -67,7 +73,12 @@ _T = TypeVar("_T")
 
 
 class Trouble(Enum):
-    """A kind of fault, with the gate that it strikes; None stands for all gates."""
+    """A kind of fault, with the gate that it strikes; None stands for all gates.
+
+    A slow relay switches at once, and responds late. A relay that drops out refuses connections,
+    and one that sticks reports its output as on. The machine that dies is the owner of the
+    entrance: it freezes, and is killed and restarted at the end of the fault.
+    """
 
     CAMERA_RESTARTS = "camera restarts", EXIT
     RELAY_IS_SLOW = "relay is slow", ENTRANCE

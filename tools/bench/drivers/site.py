@@ -1,4 +1,8 @@
-"""The car park of the day on loopback: two real daemons, Mosquitto, and stand-in devices."""
+"""The car park of the day on loopback: two real daemons, Mosquitto, and stand-in devices.
+
+Each daemon has its data on a file system of its own, so that ``fsfreeze`` can stall it. A webhook
+receives the notifications.
+"""
 
 from __future__ import annotations
 
