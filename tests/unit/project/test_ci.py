@@ -20,6 +20,7 @@ from tests.support.suites import REASONS
 
 GATE, SEARCH, SETUP = (ROOT / ".ci" / name for name in ("run", "search", "setup.sh"))
 README, MANUAL = ROOT / "README.md", ROOT / "docs/internals/testing.md"
+PROMISES = ROOT / "docs/internals/promises.md"
 PRINT_MARKERS = """
 import json, sys, pytest
 
@@ -102,6 +103,13 @@ def test_the_gate_and_the_search_together_run_every_test() -> None:
 def test_a_named_file_is_run_whatever_its_markers() -> None:
     (markers,) = collect("tests/system/net/test_thousand_cars.py").values()
     assert {"takes_minutes", "search", "slow"} <= set(markers)
+
+
+def test_the_manual_names_a_test_for_each_promise() -> None:
+    promises = re.findall(r"(?m)^### (P\d+):", PROMISES.read_text())
+    items = re.findall(r"(?m)^- (P[P\d, ]+): `tests/", MANUAL.read_text())
+    assert promises
+    assert sorted(", ".join(items).split(", ")) == sorted(promises)
 
 
 def test_the_manual_names_a_test_for_each_command_of_the_readme() -> None:
