@@ -1,0 +1,1 @@
+"""Records the README's trial on real daemons, as an animated SVG picture."""
