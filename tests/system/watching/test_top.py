@@ -247,7 +247,7 @@ def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> Non
         gary.read("track", "HERE1", 1)
         larry.read("track", "THERE1", 2)
         window.until_shown("larry is isolated", "; gary lacks", "CARS", "by larry", "1/100")
-        both = r"larry is isolated and lacks \d+; gary lacks \d+ "
+        both = r"larry is isolated and lacks \d+ events?; gary lacks \d+ "
         until(lambda: re.search(both, ctl(cluster, larry, "top", "--once").out), "larry shows both")
         with frozen(larry):
             window.until_shown("larry is dead and lacks at most")

@@ -14,6 +14,7 @@ from tests.support.markdown import text_of
 from tests.support.scripted import Stage
 from tests.support.source_names import tree_of
 from tests.support.watching import enter
+from tests.unit.carpark.lanes.site import IN, Site
 
 PAGE = ROOT / "docs/internals/how-it-works.md"
 STOPS = text_of(PAGE).split("## The tour")[1].split("\n## ")[0].split("\n### ")[1:]
@@ -69,6 +70,7 @@ def play_cars_and_faults():
     stage.pass_ms(5_000)
     stage.heal()
     stage.pass_ms(30_000)
+    Site().read(IN, "A1")
 
 
 @pytest.mark.slow
@@ -80,7 +82,8 @@ def test_nodes_run_every_function_of_the_tour():
     finally:
         sys.setprofile(None)
     ran = {(Path(it.co_filename).resolve(), it.co_qualname) for it in called}
-    named = {key: node for stop in STOPS for key, node in to_read(stop).items()}
+    # The first stop is the specification, which only tests run.
+    named = {key: node for stop in STOPS[1:] for key, node in to_read(stop).items()}
     functions = {key for key, node in named.items() if isinstance(node, ast.FunctionDef)}
     assert functions
     assert functions - ran == set()
