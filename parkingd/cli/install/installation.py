@@ -55,10 +55,13 @@ class Installation:
         if self._restore:
             request = request._replace(flags=self._restore.flags)
         self._source = find_source(request)
-        self._settings = settings = Settings(self._source, request)
+        restored = self._restore.folder if self._restore else None
+        self._settings = settings = Settings(self._source, request, restored)
         if self._restore:
             self._restore.check_cookie(settings)
         self._config, self._control = settings.config, settings.control
+        self._record = restored or self._config.data_dir or DATA
+        """The folder with the database from which the service will start."""
         self._address = request.address
         self.notes = settings.notes
         self._check_address()
@@ -73,7 +76,8 @@ class Installation:
         self._is_new_program = not self._program.folder.exists()
         self._kept = {self._program.folder, CURRENT.resolve()}
         self._has_lost_python = CURRENT.exists() and not (CURRENT / "bin/python").exists()
-        self._format = _database_format()
+        # An undone restore puts the earlier database back unopened, so its format cannot rise.
+        self._format = 0 if self._restore else _database_format()
         # The earlier program is at least 0.3.0, which reads format 3, if `install` has set it up.
         self._format_max = max(self._format, 3 if CURRENT.exists() else 0)
 
@@ -187,7 +191,7 @@ class Installation:
             service.stop()
             self._restore.undo()
             self.notes.append("the restore was undone")
-        is_changed = self._changes or (self._restore and self._was_active)
+        is_changed = self._changes or self._restore
         if self._is_take_over or self._has_lost_python or not is_changed:
             return f"the record is in {DATA}: {again}"
         service.stop()
@@ -245,6 +249,8 @@ class Installation:
             park.wait("synced", timeout=service.READY_S)
 
     def _check_address(self) -> None:
+        if self._restore and self._address is None:
+            return  # A shared address that does not work must not keep a backup out.
         own, roles = NO_ADDRESS, set[str]()
         with contextlib.suppress(Error):  # No service answers.
             own = self._stored_address()
@@ -272,7 +278,7 @@ class Installation:
             with service.connect(self._control) as park:
                 return str(service.setting(park, ADDRESS) or NO_ADDRESS)
         config = self._config
-        lot = stored_lot(config.data_dir or DATA, cluster=config.cluster, name=config.name)
+        lot = stored_lot(self._record, cluster=config.cluster, name=config.name)
         return NO_ADDRESS if lot is None else str(lot.rule(ADDRESS))
 
 

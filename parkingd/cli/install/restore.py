@@ -1,4 +1,8 @@
-"""`parkingd install --restore`: checks a backup, and puts it in the place of the database."""
+"""`parkingd install --restore`: checks a backup, and puts it in the place of the database.
+
+Invariant: a restore does not depend on the content of the database that it replaces, which may be
+damaged, unreadable, or of a newer format.
+"""
 
 from __future__ import annotations
 
@@ -42,6 +46,11 @@ class Restore:
             what = f"{file} is a backup of {own['name']} of cluster {own['cluster']}"
             raise ConfigError(what, "a node cannot change its name: leave out --name and --cluster")
 
+    @property
+    def folder(self) -> Path:
+        """A data directory that has only the verified copy of the backup."""
+        return self._copy.parent
+
     def _copy_and_verify(self) -> dict[str, str]:
         """Copy and verify the backup. Returns its local values, such as the node's name."""
         if self._file.exists() and not self._file.is_file():
@@ -69,7 +78,7 @@ class Restore:
         """
         if settings.has_record or settings.is_cookie_given:
             return
-        address = next(filter(is_listening, stored_addresses(self._copy.parent)), None)
+        address = next(filter(is_listening, stored_addresses(self.folder)), None)
         if address is not None:
             raise ConfigError(
                 f"a member of this car park answers at {address}, and a backup has no cookie",

@@ -61,9 +61,12 @@ _HEADER: Final = (
 
 
 class Settings:
-    """The configuration that the service will have. Raises a LocalError if it cannot work."""
+    """The configuration that the service will have. Raises a LocalError if it cannot work.
 
-    def __init__(self, source: Source, request: Request) -> None:
+    ``restored``: the folder with the database that will replace the present one, if any.
+    """
+
+    def __init__(self, source: Source, request: Request, restored: Path | None) -> None:
         self.notes = list(source.notes)
         joining = request.flags.get("join")
         self.invitation = None if joining is None else read_invitation(str(joining))
@@ -88,8 +91,10 @@ class Settings:
         self.backup_dir = self._backup_dir(request.uid)
         if self.invitation is not None:
             _check_inviter(self.invitation)
-        if is_first_start(config):
-            asyncio.run(refuse_outdated_members(config, derive_keys(self._cookie, config.cluster)))
+        at_start = replace(config, data_dir=restored or config.data_dir)
+        if is_first_start(at_start):
+            keys = derive_keys(self._cookie, config.cluster)
+            asyncio.run(refuse_outdated_members(at_start, keys))
 
     def files(self) -> list[PathState]:
         """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""
@@ -170,7 +175,9 @@ class Settings:
         for key in self._overridden:
             if self.values.get(key) != self._old.get(key):
                 raise UsageError(f"{ENVIRONMENT} sets {BY_KEY[key].environment}", "change it there")
-        lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
+        lot = None
+        if request.restore is None:
+            lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
         check_stored_admission(config, None if lot is None else lot.admission)
         has_lot = lot is not None or self.invitation is not None or request.restore is not None
         stored: dict[str, int] = {}

@@ -13,7 +13,7 @@ import sqlite3
 from pathlib import Path
 
 from parkingd.core.time.ids import ReplicaId, replica_hex
-from parkingd.errors import StorageError
+from parkingd.errors import ConfigError, StorageError
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED
@@ -75,8 +75,12 @@ def renew(database: Database, data_dir: DataDir, replica: ReplicaId) -> None:
 
 def continue_in_copy(original: DataDir, copy: DataDir) -> None:
     """Let the copy of a data directory keep the replica id. The caller must then remove the
-    ``identity`` file of the original. A damaged copy is left to the next start."""
-    with contextlib.suppress(sqlite3.Error), contextlib.closing(Database.open(copy.database)) as it:
+    ``identity`` file of the original. A copy that is damaged or has a newer format is left to
+    the next start, or to a restore."""
+    with (
+        contextlib.suppress(sqlite3.Error, ConfigError),
+        contextlib.closing(Database.open(copy.database)) as it,
+    ):
         if original.is_original(it.load().own.get("fingerprint", "")):
             it.begin()
             it.put_own({"fingerprint": copy.fingerprint()})

@@ -1,4 +1,4 @@
-"""What a failed installation and a removal delete, restore and keep."""
+"""What a failed installation, a restore and a removal delete, restore and keep."""
 
 from __future__ import annotations
 
@@ -23,6 +23,12 @@ MIGRATE = f"""{sys.executable} -c '
 import sqlite3
 sqlite3.connect("{DATA}/parkingd.db").execute("PRAGMA user_version = 99").connection.close()'
 """
+UNUSABLE_DATABASES = {
+    "a newer format": MIGRATE,
+    "damaged": f"yes damaged | head -c 65536 > {DATA}/parkingd.db",
+    # Root may read every file, but a folder fails as a file on a broken disk does.
+    "unreadable": f"rm {DATA}/parkingd.db; mkdir {DATA}/parkingd.db",
+}
 
 
 @pytest.fixture
@@ -80,6 +86,32 @@ def test_a_failed_upgrade_goes_back_unless_the_database_has_a_new_format(machine
     assert "new format" in machine.fail_to_install(version="2.0.0", fault=MIGRATE)
     assert versions(machine) == ["1.0.0", "2.0.0*"]
     machine.shell(f"grep -q LATER2 {DATA}/parkingd.db")
+
+
+def test_a_restore_sets_aside_a_database_that_this_version_cannot_use(machine: Machine) -> None:
+    machine.parkingd(f"install {FLAGS}")
+    machine.read("track", "KEPT1", 1)
+    machine.shell("/opt/parkingd/current/bin/parkingd-ctl backup /srv/backup.db")
+    for number, (case, spoil) in enumerate(UNUSABLE_DATABASES.items(), 1):
+        machine.read("track", "LATER2", 1)
+        machine.shell(f"systemctl stop parkingd.service; {spoil}")
+        spoilt = machine.files(f"{DATA[1:]}/parkingd.db").values()
+        assert "restore was undone" in machine.fail_to_install("--restore /srv/backup.db"), case
+        assert machine.service() == STOPPED, case
+        assert [*machine.files(f"{DATA[1:]}/parkingd.db").values()] == [*spoilt], case
+
+        machine.parkingd("install --restore /srv/backup.db")
+        assert (machine.service(), machine.plates()) == (RUNNING, {"KEPT1"}), case
+        aside = machine.files(f"{DATA[1:]}/parkingd.db.set-aside-{number}")
+        assert [*aside.values()] == [*spoilt], case
+
+    # The database may also belong to a trial that the service takes over.
+    machine.parkingd("uninstall")
+    machine.shell(MIGRATE)
+    machine.shell(f"mv {DATA} /srv/trial; mv /etc/parkingd /srv/etc; chown -R root /srv/trial")
+    trial = "--data-dir /srv/trial --cookie-file /srv/etc/cookie"
+    machine.parkingd(f"install {FLAGS} {trial} --restore /srv/backup.db")
+    assert (machine.service(), machine.plates()) == (RUNNING, {"KEPT1"})
 
 
 def test_only_a_confirmed_purge_deletes_the_cars(machine: Machine) -> None:
