@@ -40,8 +40,8 @@ def link_for(daemon: Daemon, name: str, role: str = "attendant") -> str:
     return link
 
 
-def signed_in(daemon: Daemon, name: str) -> Page:
-    page = Page(daemon)
-    answer = page.ask("/v1/link_accept", {"link": link_for(daemon, name), "password": PASSWORD})
+def signed_in(daemon: Daemon, name: str, role: str = "attendant") -> Page:
+    page, link = Page(daemon), link_for(daemon, name, role)
+    answer = page.ask("/v1/link_accept", {"link": link, "password": PASSWORD})
     assert answer.body.get("name") == name, answer
     return page
