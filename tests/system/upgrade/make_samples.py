@@ -1,15 +1,17 @@
 """``python -m tests.system.upgrade.make_samples VERSION``: let a release write its golden samples.
 
 The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
-mode local, one of a lot with cameras and a corrected count, a data directory and the etcd keys of
-the mode strong, and the responses that tests compare with. Run it once for each release; it needs
-the program ``etcd``. While the release is being made, it has no commit yet, so the working tree
-writes the stored data; a second run adds the responses to commands once the commit is known.
+mode local, one of a lot with cameras and a corrected count, one for each guarded level, a data
+directory and the etcd keys of the mode strong, and the responses that tests compare with. Run it
+once for each release; it needs the program ``etcd``. While the release is being made, it has no
+commit yet, so the working tree writes the stored data; a second run adds the responses to commands
+once the commit is known.
 """
 
 from __future__ import annotations
 
 import json
+import shlex
 import shutil
 import sqlite3
 import sys
@@ -90,6 +92,16 @@ OF_LEVEL_6: Final = (
     "enter ACME1 1",
 )
 """These settings give the database format 4."""
+OF_LEVEL_7: Final = (
+    "set time-zone Europe/Berlin",
+    "set holidays 2099-01-01,2099-12-24..2099-12-26",
+    "gate open 2 --hours 'mon-fri 0-24; sat,sun 0-24'",
+    "gate close 3 --hours 'mon-fri 19-7; sat 14-24; sun 0-24'",
+    "set admit all --hours 'mon-fri 7-19; sat 9-14'",
+    "list add ACME1 --group acme",
+    "enter ACME1 1",
+)
+"""These settings give the database format 5."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
 DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
@@ -108,7 +120,7 @@ def record(
         daemon = cluster.start(NODE, *flags, command=release.daemon)
 
         def ask(words: str) -> list[Any]:
-            said = ctl.ask(daemon, *words.replace(FILES, str(root)).split(), "--json")
+            said = ctl.ask(daemon, *shlex.split(words.replace(FILES, str(root))), "--json")
             assert said.status == 0, (words, said)
             documents = [json.loads(line) for line in said.out.splitlines()]
             for document in documents:
@@ -156,6 +168,7 @@ def record_stored(release: Release, folder: Path, scratch: Path) -> None:
     record(release, folder / "local", scratch / "local")
     record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS + OF_LEVEL_4)
     record(release, folder / "timetables", scratch / "timetables", history=OF_LEVEL_6)
+    record(release, folder / "holidays", scratch / "holidays", history=OF_LEVEL_7)
     with EtcdCluster(scratch / "etcd") as etcd:
         flags = ("--admission", "strong", *etcd.flags)
         record(release, folder / "strong", scratch / "strong", flags)
