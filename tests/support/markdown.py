@@ -28,6 +28,12 @@ def blocks(page: Path, language: str) -> list[str]:
     return [body for found, body in FENCE.findall(text_of(page)) if found == language]
 
 
+def blocks_under(page: Path, heading: str) -> list[str]:
+    """The blocks of code between this heading and the next."""
+    _, rest = re.split(rf"(?m)^#+ {re.escape(heading)}\n", text_of(page))
+    return [body for _, body in FENCE.findall(rest.partition("\n##")[0])]
+
+
 @cache
 def inline(page: Path) -> list[str]:
     """Every piece of inline code, on one line."""

@@ -29,7 +29,7 @@ from parkingd import __version__
 from parkingd.peers.secrets.invitation import read_invitation
 from tests import ROOT
 from tests.support.inbox import received
-from tests.support.markdown import blocks
+from tests.support.markdown import blocks, blocks_under
 from tests.support.polling import until
 from tests.support.samples import is_in
 from tests.system.deploy.booted import START_S, Machine, booted, build
@@ -386,7 +386,8 @@ def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> N
 def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traffic(
     site: Site, engine: Engine, tmp_path: Path
 ) -> None:
-    upgrade, check, way_back = blocks(UPGRADING, "bash")
+    (upgrade,) = blocks_under(UPGRADING, "2. Upgrade each machine")
+    (check,) = blocks_under(UPGRADING, "3. Check each machine")
     one, two = both = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
     unpack(PREVIOUS, tmp_path / "previous")
     for it in both:
@@ -430,7 +431,7 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
     with traffic(site, token, passed):
         for it in both:
             it.type("rm -r $(ls ~/new); cp -r /previous/* .")
-            it.type(way_back)
+            it.type(upgrade)
     assert_both_have_everything(PREVIOUS)
 
 
