@@ -11,7 +11,7 @@ import os
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -34,6 +34,7 @@ _STAND_INS = {
     "systemctl": (_HERE / "systemctl.sh").read_text(),
     "systemd-run": "#!/bin/sh\ntouch /run/systemd/guard\n",
     "journalctl": "#!/bin/sh\ncat /run/systemd/log\n",
+    "sudo": '#!/bin/sh\nPATH=/stand-ins:/usr/local/bin:/usr/bin:/usr/sbin exec "$@"\n',
     "sync": "#!/bin/sh\n",  # It would also flush what all other tests have written.
 }
 _PARKINGD = """
@@ -45,8 +46,9 @@ sys.exit(main())
 
 
 class Machine:
-    def __init__(self, root: Path, first_process: int) -> None:
-        self.root = root
+    def __init__(self, root: Path, first_process: int, name: str) -> None:
+        self.root, self.name = root, name
+        self._first_process = first_process
         self._enter = ("nsenter", f"--target={first_process}", "-m", "-n", "-p", "--root", "--wd")
 
     def run(self, *words: str, stdin: str = "", status: int = 0) -> str:
@@ -66,6 +68,16 @@ class Machine:
     def shell(self, script: str) -> str:
         return self.run("sh", "-ec", script).strip()
 
+    def connect_to(self, other: Machine) -> None:
+        """Join the networks of the two machines by one cable, as 10.0.0.1 and 10.0.0.2."""
+        ends = (f"name eth0 netns {it._first_process}" for it in (self, other))
+        add = "ip link add {} type veth peer {}".format(*ends)
+        subprocess.run(
+            ("nsenter", f"--target={self._first_process}", "-n", *add.split()), check=True
+        )
+        for number, machine in enumerate((self, other), 1):
+            machine.shell(f"ip address add 10.0.0.{number}/24 dev eth0; ip link set eth0 up")
+
     def parkingd(self, line: str, version: str = "1.0.0", **more: Any) -> str:
         """Run the parkingd of the working tree under this version number."""
         return self.run(sys.executable, "-c", _PARKINGD, version, *line.split(), **more)
@@ -79,7 +91,7 @@ class Machine:
 
     def read(self, *words: str | int) -> dict[str, Any]:
         """The document of a command of parkingd-ctl."""
-        control = f"ipc://{self.root}/run/parkingd/default/{NAME}.ctl"
+        control = f"ipc://{self.root}/run/parkingd/default/{self.name}.ctl"
         return ctl_plain(*words, "--control", control, "--json", f"--timeout={TIMEOUT_S}").document
 
     def plates(self) -> set[str]:
@@ -112,8 +124,9 @@ class Machine:
 
 
 @contextmanager
-def blank_machine() -> Iterator[Machine]:
-    """Needs root. At the end, the kernel kills all processes of the machine."""
+def blank_machine(node: str = NAME, shared: Iterable[Path] = ()) -> Iterator[Machine]:
+    """A machine for the node of this name, which also sees the folders ``shared``. Needs root. At
+    the end, the kernel kills all processes of the machine."""
     with tempfile.TemporaryDirectory(prefix="pk-", dir="/tmp") as folder:
         root = Path(folder)
         root.chmod(0o755)
@@ -124,7 +137,7 @@ def blank_machine() -> Iterator[Machine]:
         for name, script in _STAND_INS.items():
             (root / "stand-ins" / name).write_text(script)
             (root / "stand-ins" / name).chmod(0o755)
-        python = {str(ROOT), sys.prefix, sys.base_prefix} - {"/usr"}
+        python = {str(ROOT), sys.prefix, sys.base_prefix, *map(str, shared)} - {"/usr"}
         shown = (*filter(os.path.exists, _SYSTEM), *sorted(python))
         if is_hidden(sys.base_prefix):  # The installer needs a Python that the service can read.
             name = f"python3.{sys.version_info.minor}"
@@ -135,4 +148,4 @@ def blank_machine() -> Iterator[Machine]:
         with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as boot:
             first = int(boot.stdout.readline())
             assert root.samefile(f"/proc/{first}/root")
-            yield Machine(root, first)
+            yield Machine(root, first, node)

@@ -38,7 +38,7 @@ daemon-reload) cat $unit $unit.d/*.conf >loaded || rm loaded ;;
 "disable parkingd.service") rm -f $enabled ;;
 "disable --now parkingd.service") rm -f $enabled && stop ;;
 "start --no-block parkingd.service") start ;;
-"stop parkingd.service") stop ;;
+"stop parkingd" | "stop parkingd.service") stop ;;
 "stop parkingd-install-guard.service") rm guard ;;
 show*"=ActiveState parkingd-install-guard.service") [ -e guard ] && echo active || echo inactive ;;
 show*"=ActiveState parkingd.service") is_running && echo active || echo inactive ;;

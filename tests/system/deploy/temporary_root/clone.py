@@ -1,0 +1,38 @@
+"""A clone of parkingd in a temporary root, in which a test types the lines of the manual.
+
+The machine has no network to a package index. So ``pip install .`` is a stand-in, which makes the
+environment's ``parkingd`` run the real version that is checked out.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from tests.system.deploy.temporary_root.machine import Machine
+
+_FOLDER: Final = "/root/parkingd"
+_PROGRAMS: Final = {
+    "activate": f"PATH={_FOLDER}/.venv/bin:$PATH\n",
+    "pip": '#!/bin/sh\n[ "$*" = "install ." ] && install checked-out .venv/bin/parkingd\n',
+}
+
+
+class Clone:
+    """The folder of the clone, with a virtual environment."""
+
+    def __init__(self, machine: Machine) -> None:
+        self.machine = machine
+        self._folder = machine.root / _FOLDER[1:]
+        (programs := self._folder / ".venv/bin").mkdir(parents=True)
+        for name, script in _PROGRAMS.items():
+            (programs / name).write_text(script)
+            (programs / name).chmod(0o755)
+
+    def check_out(self, python: str) -> None:
+        """Select the version that this interpreter imports."""
+        (self._folder / "checked-out").write_text(f'#!/bin/sh\nexec {python} -P -m parkingd "$@"\n')
+
+    def type(self, lines: str, *, status: int = 0) -> str:
+        """Type these lines in the clone until one fails, and return all that they print."""
+        script = f"unset PYTHONPATH; PATH=/usr/local/bin:$PATH; cd {_FOLDER}\n{lines}"
+        return self.machine.run("bash", "-ec", script, status=status)

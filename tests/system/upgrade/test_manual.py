@@ -1,0 +1,167 @@
+"""The commands of docs/operate/upgrading.md, typed on two machines with the previous release.
+
+The installers and the daemons are real. The machines are temporary roots, so systemd, sudo and pip
+are stand-ins, and the car park has no shared address.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from parkingd import __version__
+from tests import ROOT
+from tests.support.markdown import blocks, blocks_under, text_of
+from tests.support.polling import until
+from tests.system.deploy.temporary_root.clone import Clone
+from tests.system.deploy.temporary_root.machine import Machine, blank_machine
+from tests.system.upgrade.release import PREVIOUS, Release
+
+pytestmark = [
+    pytest.mark.skipif(os.geteuid() != 0, reason="a temporary root needs root"),
+    pytest.mark.timeout(900),
+]
+
+PAGE: Final = ROOT / "docs/operate/upgrading.md"
+STEPS: Final = ("1. Back up each machine", "2. Upgrade each machine", "3. Check each machine")
+RESTORING: Final = "Restoring the backups"
+REFUSAL: Final = "written by a newer parkingd"
+
+BEFORE_THE_UPGRADE: Final = (
+    "track STAYS1 1",
+    "track LEAVES2 1",
+    "track RETURNS3 1 --region F",
+    "list add KEPT1 --holder Miller,Ann --days mon-fri --hours 7-19",
+    "list add REMOVED2 --group season",
+    "list add REMOVED3 --region F",
+    "list add RENEWED4 --until 2090-12-31",
+    "list add RENEWED4 --merge --from 2092-01-01 --until 2092-12-31",
+    "list add PAID5 --deny --reason unpaid",
+    "list add OWES6",
+)
+BETWEEN_THE_BACKUPS: Final = ("track LEAVES6 1", "list add REMOVED8")
+BY_AN_ATTENDANT: Final = ("gate open 1 --for 1h", "gate auto 1", "let-in GUEST4 1")
+SINCE_THE_BACKUP: Final = (
+    "exit LEAVES2 2",
+    "exit RETURNS3 2 --region F",
+    "track RETURNS3 2 --region F",
+    "exit LEAVES6 2",
+    "track NEW5 1",
+    "list remove REMOVED2",
+    "list remove REMOVED3 --region F",
+    "list remove RENEWED4 --from 2092-01-01",
+    "list remove REMOVED8",
+    "list add PAID5",
+    "list add OWES6 --deny",
+    "list add NEW7 --group season",
+)
+
+
+@pytest.fixture
+def site(previous: Release) -> Iterator[list[Clone]]:
+    """Two machines with one car park, on which the previous release has installed itself."""
+    folder = Path(previous.python).parents[2]
+    # The machines cannot write bytecode there, and would compile the release at every start.
+    subprocess.run(
+        (sys.executable, "-m", "compileall", "-q", folder / "source/parkingd"), check=True
+    )
+    with ExitStack() as machines:
+        one, two = site = [
+            Clone(machines.enter_context(blank_machine(name, [folder])))
+            for name in ("lane-1", "lane-2")
+        ]
+        one.machine.connect_to(two.machine)
+        for it in site:
+            # A slow disk needs a minute to delete the copies of the programs.
+            it.machine.shell("mount --types tmpfs --options mode=755 tmpfs /opt")
+            it.check_out(previous.python)
+        install = ". .venv/bin/activate; pip install .; parkingd install --no-mdns"
+        one.type(f"{install} --name lane-1 --spaces 100 --gates 2")
+        invitation = one.machine.read("invite", "lane-2")["invitation"]
+        two.type(f"{install} --name lane-2 --join {invitation}")
+        yield site
+
+
+def play(machine: Machine, lines: tuple[str, ...]) -> None:
+    for line in lines:
+        machine.read(*line.split())
+
+
+def record(machine: Machine) -> dict[str, object]:
+    """The cars with their entries, and the tickets with all their periods."""
+    cars, tickets = machine.read("vehicles")["items"], machine.read("list")["items"]
+    terms = ("access", "group", "holder", "reason", "days", "hours", "valid_from", "until", "later")
+    return {
+        "cars": sorted((it["plate"], it["gate"], it["since"]) for it in cars),
+        "tickets": {it["plate"]: [it[key] for key in terms] for it in tickets},
+    }
+
+
+def assert_both_have(site: list[Clone], version: str, expected: dict[str, object]) -> None:
+    for machine in (it.machine for it in site):
+        until(lambda at=machine: record(at) == expected, f"{machine.name} has the record")
+        assert [it["version"] for it in machine.read("members")["items"]] == [version] * 2
+        assert "unknown_admission_mode" not in machine.read("status")["warning_codes"]
+
+
+def test_every_block_of_the_page_is_under_a_heading_that_is_typed_below() -> None:
+    typed = [block for heading in (*STEPS, RESTORING) for block in blocks_under(PAGE, heading)]
+    assert typed == blocks(PAGE, "bash")
+
+
+def test_two_machines_go_back_before_and_after_a_setting_that_closes_the_way(
+    site: list[Clone], previous: Release
+) -> None:
+    (back_up,), (install,), (check,) = (blocks_under(PAGE, it) for it in STEPS)
+    save, stop, restore, carry_over = blocks_under(PAGE, RESTORING)
+    one, two = site
+
+    def install_on_each(python: str) -> None:
+        for it in site:
+            it.check_out(python)
+            it.type(install)
+
+    play(one.machine, BEFORE_THE_UPGRADE)
+    one.type(back_up)
+    play(two.machine, BETWEEN_THE_BACKUPS)
+    two.type(back_up)
+    two.machine.read("wait", "--for", "synced")
+    expected = record(two.machine)
+    install_on_each(sys.executable)
+    assert_both_have(site, __version__, expected)
+    for it in site:
+        it.type(check)
+
+    play(two.machine, BY_AN_ATTENDANT)
+    expected = record(two.machine)
+    install_on_each(previous.python)
+    assert_both_have(site, PREVIOUS, expected)
+
+    install_on_each(sys.executable)
+    assert "back to that version only" in one.type("sudo parkingd-ctl set holidays 2099-12-24")
+    play(one.machine, SINCE_THE_BACKUP)
+    expected = record(one.machine)
+    assert_both_have(site, __version__, expected)
+    for it in site:
+        it.check_out(previous.python)
+        assert REFUSAL in it.type(install, status=2)
+    assert REFUSAL in text_of(PAGE)
+
+    one.type(save)
+    for lines in (stop, restore):
+        for it in site:
+            it.type(lines)
+    assert "LEAVES2" in one.machine.plates()
+    one.type(carry_over)
+    one.type("sudo parkingd-ctl access confirm")
+    install_on_each(previous.python)
+    assert_both_have(site, PREVIOUS, expected)
+    for it in site:
+        assert "access_unconfirmed" not in it.machine.read("status")["warning_codes"]
