@@ -1,9 +1,9 @@
 """Recognises a start after a power cut.
 
-While a node runs, its disk has the boot id of the machine, which a clean stop removes. A node that
-finds an id at its start was *interrupted*, and says so in its report about each recipient. It
-withdraws that when it sees a report without it: either that node has kept running, or it has sent
-the message. So a power cut needs no entry in the ledger.
+While a node runs, its disk has the boot id of the machine, which a clean stop or a restore
+removes. A node that finds an id at its start was *interrupted*, and says so in its report about
+each recipient. It withdraws that when it sees a report without it: either that node has kept
+running, or it has sent the message. So a power cut needs no entry in the ledger.
 
 Some car parks are switched off each night. From the `ROUTINE_DAYS`-th day in a row, the daily start
 is no longer reported.
@@ -20,7 +20,7 @@ from parkingd.carpark.notifications.timing import LASTED_MS, RESTART_MS
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_POWER_CUTS, META_RUNNING, META_UNCONFIRMED
+from parkingd.protocol.replica.saved_values import META_POWER_CUTS, META_RUNNING
 
 ROUTINE_DAYS: Final = 3
 NEXT_DAY_MS: Final = range(DAY_MS // 2, 5 * DAY_MS)
@@ -39,7 +39,7 @@ class PowerCut:
         saved = shared.replica.saved_values
         self._boot = f"boot {shared.settings.boot}".encode()
         self._has_rebooted = saved[META_RUNNING] != self._boot
-        was_interrupted = saved[META_RUNNING] and not saved[META_UNCONFIRMED]  # Not a backup.
+        was_interrupted = bool(saved[META_RUNNING])
         recipients = shared.replica.state.metadata.devices.recipients
         self.recipients = {it for it in recipients if it.warnings and was_interrupted}
         """The recipients that may have to be told of a power cut."""

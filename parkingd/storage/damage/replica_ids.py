@@ -16,7 +16,7 @@ from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.errors import ConfigError, StorageError
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED
+from parkingd.protocol.replica.saved_values import META_LOT, META_RUNNING, META_UNCONFIRMED
 from parkingd.storage.damage.rebuild import STORE_ASIDE, STORE_DAMAGE, rebuild_at_start
 from parkingd.storage.disk.data_dir import DataDir, new_journal_name
 from parkingd.storage.disk.failures import is_damage
@@ -108,7 +108,8 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
     incarnation = max(wall_ms, _incarnation(own) + 1, data_dir.incarnation + 1)
     is_restored = reason is not None and not own.keys() & {STORE_DAMAGE, "renewed"}
     lot = contents.meta.get(META_LOT)
-    mark = {META_UNCONFIRMED: lot} if is_restored and lot else {}
+    # A backup is made while its node runs, so it would look like the disk after a power cut.
+    mark = {META_UNCONFIRMED: lot, META_RUNNING: b""} if is_restored and lot else {}
     database.replace_own(
         {
             "cluster": data_dir.cluster,

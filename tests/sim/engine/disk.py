@@ -23,7 +23,12 @@ from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.facts import PastDone, Persisted, StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.saved_values import META_LOT, META_UNCONFIRMED, load_meta
+from parkingd.protocol.replica.saved_values import (
+    META_LOT,
+    META_RUNNING,
+    META_UNCONFIRMED,
+    load_meta,
+)
 from parkingd.protocol.values.past import (
     Changes,
     ListChanges,
@@ -306,7 +311,7 @@ class FakeDisk:
             self._image.replica = None
             self._image.doubt = "the data directory or its database is a copy or was restored"
             if lot := self._image.meta.get(META_LOT):
-                self._image.meta[META_UNCONFIRMED] = lot
+                self._image.meta |= {META_UNCONFIRMED: lot, META_RUNNING: b""}
 
     def fail(self, reason: str) -> None:
         """From now on every commit fails: the disk is full."""

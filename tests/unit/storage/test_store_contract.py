@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import queue
 import random
+import shutil
 import sqlite3
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
@@ -16,6 +17,7 @@ from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.facts import Fact, PastDone, Persisted
+from parkingd.protocol.replica.saved_values import META_LOT, META_RUNNING
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.values.past import (
     ListChanges,
@@ -57,6 +59,10 @@ class Bench(ABC):
 
     @abstractmethod
     def crash(self) -> None: ...
+
+    @abstractmethod
+    def replace_with_copy(self) -> None:
+        """Restore a backup of the present content, while the node is stopped."""
 
     @abstractmethod
     def close(self) -> bool: ...
@@ -106,6 +112,9 @@ class SqliteBench(Bench):
         for name, content in left.items():
             (self.path / name).write_bytes(content)
 
+    def replace_with_copy(self) -> None:
+        shutil.copytree(self.path.rename(self.path.with_name("original")), self.path)
+
     def close(self) -> bool:
         assert self.store is not None
         assert self.data_dir is not None
@@ -137,6 +146,9 @@ class FakeBench(Bench):
     def crash(self) -> None:
         self.commit()
         self.disk.crash(self.rng, keep=True, torn=False)
+
+    def replace_with_copy(self) -> None:
+        self.disk.restore(self.disk.snapshot(), noticed=True)
 
     def close(self) -> bool:
         return self.disk.close()
@@ -510,6 +522,20 @@ def test_a_restored_fake_disk_takes_a_new_id_only_if_the_restore_is_detected(not
     after = disk.load(WALL_MS)
     assert tuple(after.records) == ((A, 1, b"x"),)
     assert (after.replica != before.replica) is noticed
+
+
+@pytest.mark.parametrize(("is_copy", "running"), [(False, b"boot"), (True, b"")])
+def test_a_restored_database_does_not_say_that_its_process_was_interrupted(
+    bench: Bench, is_copy: bool, running: bytes
+) -> None:
+    bench.start()
+    bench.submit(Persist(meta=((META_LOT, b"lot"), (META_RUNNING, b"boot")), token=1))
+    bench.crash()
+    if is_copy:
+        bench.replace_with_copy()
+    for _ in range(2):
+        assert bench.start().meta[META_RUNNING] == running
+        bench.close()
 
 
 def test_a_full_fake_disk_keeps_the_queue_and_reports_the_failure_once() -> None:
