@@ -8,6 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.devices.mqtt.intake import WAITING_MAX, CameraIntake
 from parkingd.devices.mqtt.link import Received
@@ -21,13 +22,15 @@ TAGS = one_way("tag") + 'topic = "tag"'
 FRIGATE = one_way("frigate") + 'topic = "site/nvr/events"\ncamera = "lane"'
 
 
-def handle(table: str, *messages: Received, responds: bool = True) -> tuple[list, list]:
+def handle(
+    table: str, *messages: Received, responds: bool = True, **response: object
+) -> tuple[list, list]:
     """The arguments of the requests that these messages cause, and the contacts."""
     requests, contacts = [], []
 
     async def call(_verb, args, _arrival):
         requests.append(args)
-        return {} if responds else await asyncio.Future()
+        return response if responds else await asyncio.Future()
 
     async def receive_all():
         calls = Mock(call=call, server=Mock(loop=asyncio.get_running_loop(), is_closed=False))
@@ -53,6 +56,13 @@ def test_only_a_message_without_an_id_waits_for_its_turn():
     payloads = (b"1234", b'{"Time": "08:00", "tag": "1234"}')
     requests, _ = handle(TAGS, *(Received("tag", it, False, 0) for it in payloads))
     assert ["is_broadcast" in it for it in requests] == [True, False]
+
+
+def test_only_the_node_that_performs_a_copy_reports_the_car():
+    message = Received("tag", b"1234", False, 0)
+    _, (performed,) = handle(TAGS, message)
+    _, (left,) = handle(TAGS, message, what=LEFT_TO_MEMBER.what)
+    assert (performed.content, left.content) == (Content.CAR, Content.OTHER)
 
 
 @pytest.mark.parametrize(
