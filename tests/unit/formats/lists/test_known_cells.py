@@ -8,7 +8,7 @@ import pytest
 
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
-from parkingd.formats.lists.known_cells import plates_in, tags_in
+from parkingd.formats.lists.known_cells import PIECES_MAX, plates_in, tags_in
 from parkingd.formats.lists.known_list import PlateRow
 from parkingd.formats.lists.known_plan import ImportPlan
 from tests.support.workbooks import workbook
@@ -190,3 +190,13 @@ def test_of_too_many_periods_the_earliest_are_kept():
     rows = (f"A1,{year}-01-01,{year}-12-31\n" for year in range(2030, 2054))
     plan = ImportPlan(known("plate,from,until\n" + "".join(rows)), [], NOW_MS)
     assert [it.line for it in plan.left_out] == list(range(18, 26))
+
+
+def test_a_cell_that_can_be_divided_in_two_ways_is_reported():
+    assert keys(with_cell("1234 AB12 345 1234 A1")) == [None]
+
+
+def test_a_cell_with_too_many_pieces_is_reported_and_not_divided():
+    cars = [f"AB{number}CDE" for number in range(10, 11 + PIECES_MAX)]
+    assert keys(with_cell(" ".join(cars[:-1]))) == cars[:-1]
+    assert keys(with_cell(" ".join(cars))) == [None]

@@ -315,3 +315,26 @@ def test_an_export_is_read_back_unchanged(text: str, zone: str) -> None:
     export = f"{csv_line(LIST_COLUMNS)}\n{csv_line(cells.get(it, '') for it in LIST_COLUMNS)}\n"
     terms = Terms(None, "sat", "", zone, text, text)
     assert rows(export) == [PlateRow(2, "A1", False, None, text, text, terms)]
+
+
+@pytest.mark.parametrize("column", ["Group", "Permit number", "Time zone"])
+def test_a_spreadsheets_error_where_it_limits_a_car_is_a_bad_row(column: str) -> None:
+    _, row = rows(f"Plate,{column}\nA1,UTC+1\nA2,#N/A")
+    assert isinstance(row, BadRow)
+    assert "spreadsheet's error" in row.reason
+
+
+def test_a_row_that_cannot_be_parsed_is_reported() -> None:
+    assert [type(it) for it in rows('[{"plate": "A1"}, 7, {"plate": "A2"}]')] == [
+        PlateRow,
+        BadRow,
+        PlateRow,
+    ]
+
+
+def test_a_row_with_a_plate_is_no_comment() -> None:
+    assert [it.plate for it in plates("Bay,Plate\n#1,AB12CDE")] == ["AB12CDE"]
+
+
+def test_a_plate_that_begins_like_a_total_is_no_total() -> None:
+    assert [it.plate for it in plates("Plate\nAB12CDE\nSUM 123")] == ["AB12CDE", "SUM 123"]

@@ -25,12 +25,14 @@ RENEWAL = SEASON._replace(from_ms=END_MS, until_ms=NEXT_END_MS, reason="bay 13")
 BLOCK = Ticket(True, group="season")
 
 
-def planned(text: str, replaced: str | None = None, **listed: list[Ticket]) -> ImportPlan:
+def planned(
+    text: str, replaced: str | None = None, *columns: str, **listed: list[Ticket]
+) -> ImportPlan:
     entries = [
         {"plate": plate, **period_item(first), "later": list(map(period_item, later))}
         for plate, (first, *later) in listed.items()
     ]
-    return ImportPlan(known(text), entries, NOW_MS, replaced)
+    return ImportPlan(known(text, *columns), entries, NOW_MS, replaced)
 
 
 @pytest.mark.parametrize(
@@ -181,3 +183,68 @@ def test_replacing_moves_a_booking_that_has_not_begun() -> None:
     (booking,) = plan.writes[0].after
     assert (booking.start, booking.holder) == (local_ms("2029-01-01"), "Flat 12")
     assert plan.removals == [("A1", END_MS)]
+
+
+def test_allowing_a_plate_with_a_region_names_the_denial_that_it_passes() -> None:
+    plan = planned("plate,region,access\nA1,D,allow", A1=[BLOCK])
+    assert plan.warnings == [f"the file lifts the denial of A1{REGION_MARK}D (line 2)"]
+
+
+def test_a_chosen_column_of_blocks_lifts_no_block_for_a_row_that_is_denied_elsewhere() -> None:
+    plan = planned("plate,xyz,status\nA1,no,blocked", None, "blocked=xyz", A1=[BLOCK])
+    assert plan.writes[0].after == [BLOCK]
+
+
+def test_an_expired_denial_does_not_keep_a_row_out() -> None:
+    plan = planned("plate,until\nA1,2027-12-31", A1=[BLOCK._replace(until_ms=NOW_MS)])
+    assert plan.left_out == []
+
+
+def test_a_later_row_does_not_end_the_denial_of_another_row_without_saying_so() -> None:
+    plan = planned("plate,access,from\nA1,deny,\nA1,,2027-01-01")
+    assert [it.after for it in plan.writes] == [[Ticket(True)]]
+
+
+def test_the_order_of_a_plates_rows_does_not_matter() -> None:
+    first, second = "A1,2026-09-01,2026-09-30", "A1,2027-01-01,2027-12-31"
+    for rows in ((first, second), (second, first)):
+        (write,) = planned("\n".join(("plate,from,until", *rows))).writes
+        assert [it.start for it in write.after] == [local_ms("2026-09-01"), END_MS]
+        assert write.lines == [2 + rows.index(it) for it in (first, second)]
+
+
+def test_a_file_with_the_effective_periods_changes_nothing() -> None:
+    before = [Ticket(until_ms=NEXT_END_MS), Ticket(group="staff", from_ms=END_MS)]
+    text = "plate,group,from,until\nA1,,,2026-12-31\nA1,staff,2027-01-01,"
+    assert planned(text, A1=before).summary() == {"changes": [], "unchanged": 1}
+
+
+def test_new_days_keep_the_zone_of_hours_that_the_file_does_not_mention() -> None:
+    before = SEASON._replace(hours="08:00-12:00")
+    (after,) = planned("plate,days\nA1,sun", A1=[before]).writes[0].after
+    assert after == before._replace(days="sun")
+
+
+def test_the_entry_that_expired_first_gives_way(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_plan, "LISTED_MAX", 40)
+    listed = {f"A{n}": [Ticket(until_ms=NOW_MS - n)] for n in range(40)}
+    assert list(planned("B1\nB2", **listed).dropped) == ["A39", "A38"]
+
+
+def test_a_removed_plate_makes_room_for_a_new_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_plan, "LISTED_MAX", 1)
+    plan = planned("plate,group\nB1,season", "season", A1=[SEASON])
+    assert ([it.plate for it in plan.writes], plan.left_out) == (["B1"], [])
+
+
+def test_holders_whose_tickets_have_expired_have_lost_no_cars() -> None:
+    listed = {plate: [it._replace(until_ms=NOW_MS)] for plate, (it,) in flats().items()}
+    text = "group,holder,plate\ng,Flat 0,QZ100\ng,Flat 1,\ng,Flat 2,\ng,Flat 3,"
+    assert len(planned(text, "g", **listed).dropped) == 3
+
+
+@pytest.mark.parametrize(
+    "rows", ["g,QZ900,QZ100\ng,QZ901,QZ101\ng,QZ902,QZ102", "g,QZ900,\ng,,QZ101"]
+)
+def test_old_plates_in_an_ignored_column_stop_no_removal(rows: str) -> None:
+    assert len(planned(f"group,plate,old\n{rows}", "g", "ignore=old", **flats()).dropped) == 4

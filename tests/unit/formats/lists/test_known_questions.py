@@ -149,3 +149,26 @@ def test_merged_cells_that_were_saved_as_text_get_a_warning(rows, lines):
 def test_the_first_advice_for_an_error_among_blocks_is_to_correct_it():
     said = hint("Plate,Blocked\nAB12CDE,yes\nFG34HIJ,#DIV/0!")
     assert said.startswith("'#DIV/0!' is a spreadsheet's error or formula: put the value")
+
+
+def test_an_error_among_words_of_denial_refuses_the_file_under_any_header():
+    assert "'#N/A'" in hint("Plate,Xyz\nA1,blocked\nA2,#N/A")
+
+
+def test_a_column_of_plates_is_proposed_before_one_of_numbers():
+    said = hint("Abc,Xyz\n10058400,AB12CDE\n10058411,FG34HIJ")
+    assert said.index("plate=Xyz") < said.index("plate=Abc")
+
+
+def test_the_earlier_of_two_columns_of_dates_is_first_proposed_as_the_start():
+    said = hint("Plate,Abc,Xyz\nA1,2027-01-01,2027-12-31")
+    assert said.startswith("add --column from=Abc or --column until=Abc")
+
+
+def test_two_columns_of_weekdays_are_never_a_date_and_its_time():
+    assert "leave one out" in hint("Plate,Days,Weekdays\nA1,sat,14:00")
+
+
+def test_the_id_of_a_person_is_not_proposed_as_the_holder():
+    assert "holder=" in str(known("Plate,Resident contact\nA1,Anna").advice)
+    assert "holder=" not in str(known("Plate,Resident ID\nA1,Anna").advice)
