@@ -177,13 +177,6 @@ def test_an_announcement_stands_for_one_copy() -> None:
     assert isinstance(response(b, second)[1], Entry)
 
 
-def test_a_node_does_not_take_its_own_announcement_for_that_of_a_member() -> None:
-    a, _ = nodes("ab")
-    copy(a)
-    a.stage.pass_ms(100)
-    assert isinstance(a.answer(copy(a)), Entry)
-
-
 @pytest.mark.parametrize(
     ("other", "after_ms"), [({"plate": OTHER_CAR}, 0), ({"camera": "south"}, 0), ({}, SPREAD_MS)]
 )

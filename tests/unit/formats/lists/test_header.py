@@ -9,6 +9,7 @@ import pytest
 from parkingd.errors import UsageError
 from parkingd.formats.lists.car_list import CarList, ListOptions
 from parkingd.formats.lists.choices import CARS, Choices
+from parkingd.formats.lists.header import find_header
 from parkingd.formats.lists.opening import open_records
 from tests.unit.formats.lists.reading import denials, known
 
@@ -67,3 +68,18 @@ def test_a_name_that_looks_like_a_plate_can_be_chosen():
 def test_a_vanity_plate_at_a_named_gate_is_a_car():
     cars = CarList(io.BytesIO(b"ZOE,North\n7ABC123,South\n"), lambda: {"North": 1, "South": 2})
     assert [row[:3] for row in cars.rows()] == [(1, "ZOE", 1), (2, "7ABC123", 2)]
+
+
+def test_a_chosen_name_does_not_move_a_header_that_has_known_names():
+    rows = [(1, ["Residents", "Car"]), (2, ["Plate", "Car"]), (3, ["AB12CDE", "FG34HIJ"])]
+    assert find_header(rows, {"car"}).line == 2
+
+
+def test_a_narrower_row_with_a_code_above_known_names_is_a_title():
+    rows = [(1, ["QZ4711"]), (2, ["Car", "Valid until"]), (3, ["AB12CDE", "2027-12-31"])]
+    assert find_header(rows).line == 2
+
+
+def test_a_holder_with_a_short_name_for_the_plates_makes_no_header():
+    rows = [(1, ["AB12CDE", "Anna"]), (2, ["ZOE", "Reg"]), (3, ["FG34HIJ", "Bob"])]
+    assert find_header(rows) is None

@@ -15,6 +15,7 @@ from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.records import BadRow
+from parkingd.formats.lists.separated import QUOTED_LINES_MAX
 from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
 
 
@@ -338,3 +339,27 @@ def test_a_row_with_a_plate_is_no_comment() -> None:
 
 def test_a_plate_that_begins_like_a_total_is_no_total() -> None:
     assert [it.plate for it in plates("Plate\nAB12CDE\nSUM 123")] == ["AB12CDE", "SUM 123"]
+
+
+def test_a_note_in_an_unknown_code_page_makes_a_bad_row() -> None:
+    (row,) = rows("Plate,Note\nA1,оплачено".encode("cp1251"))
+    assert isinstance(row, BadRow)
+    assert "--encoding" in row.reason
+
+
+def test_a_quote_that_stays_open_for_too_long_swallows_no_rows() -> None:
+    cars = [f"AB{number}CD" for number in range(QUOTED_LINES_MAX + 1)]
+    found = rows("\n".join(("Plate,Note", 'A1,"open', *cars, 'A2,5"')))
+    assert [it.plate for it in found if isinstance(it, PlateRow)] == [*cars, "A2"]
+
+
+def test_the_declared_separator_wins_over_a_more_frequent_one() -> None:
+    assert known("sep=|\nAB12CDE|a,b,c\nFG34HIJ,d", "plate=1").form == "text with bars"
+
+
+def test_below_the_lone_name_plate_a_semicolon_separates_plates() -> None:
+    assert [it.plate for it in plates("Plate\nAB12CDE;FG34HIJ")] == ["AB12CDE", "FG34HIJ"]
+
+
+def test_a_header_with_a_line_break_is_not_its_own_title() -> None:
+    assert known('Plate,"Valid\nuntil"\nAB12CDE,2027-12-31').remarks == {}

@@ -248,3 +248,9 @@ def test_holders_whose_tickets_have_expired_have_lost_no_cars() -> None:
 )
 def test_old_plates_in_an_ignored_column_stop_no_removal(rows: str) -> None:
     assert len(planned(f"group,plate,old\n{rows}", "g", "ignore=old", **flats()).dropped) == 4
+
+
+def test_one_holder_who_gives_up_a_car_stops_no_removal() -> None:
+    listed = {"QZ100": flats()["QZ100"]}
+    plan = planned("group,holder,plate\ng,Flat 0,\ng,Flat 9,QZ900", "g", **listed)
+    assert list(plan.dropped) == ["QZ100"]

@@ -6,7 +6,7 @@ from datetime import datetime
 
 import pytest
 
-from parkingd.formats.lists.moments import wall_ms
+from parkingd.formats.lists.moments import is_placeholder, next_clock_ms, wall_ms
 from parkingd.formats.lists.time_column import TimeColumn
 
 
@@ -83,3 +83,13 @@ def test_minutes_are_right_in_an_hour_in_which_the_clocks_change_and_beside_othe
     time.tzset()
     expected_ms = datetime.fromisoformat(expected).timestamp() * 1_000
     assert wall_ms(text, None) == TimeColumn(None, False).wall_ms(text) == expected_ms
+
+
+def test_the_short_year_70_is_the_zero_of_unix_time_and_any_other_is_in_this_century() -> None:
+    assert is_placeholder(wall_ms("01.01.70", None))
+    assert wall_ms("01.01.71", None) == wall_ms("2071-01-01", None)
+
+
+def test_a_time_of_day_without_seconds_is_not_moved_to_the_next_day() -> None:
+    after_ms = wall_ms("2026-08-01T08:00:30Z", None)
+    assert next_clock_ms("08:00", after_ms, is_utc=True) == (after_ms, False)
