@@ -115,6 +115,8 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
         return BadPlate(Coded("the plate is missing", "plate_missing"))
     if len(whole) > RAW_LENGTH_MAX or not (is_ascii or _is_unicode(plate)):
         return _no_plate(plate)
+    if not (is_ascii or _is_unicode(region + others)):
+        return BadPlate(f"the row of {plate!r} has an incomplete character: type its text again")
     if _CONTROL.search(plate):
         return BadPlate(f"{plate!r} contains control characters: type the plate again")
     if reason := lost_value(cell):
@@ -128,9 +130,8 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
         )
     if _MARKUP.search(whole):
         return BadPlate(f"{whole!r} contains HTML: save the list as plain text")
-    for what, form in _OTHER_VALUE.items():
-        if form.fullmatch(plate):
-            return BadPlate(Coded(f"{plate!r} is {what}, not a plate", "not_a_plate"))
+    if what := next((it for it, form in _OTHER_VALUE.items() if form.fullmatch(plate)), None):
+        return BadPlate(Coded(f"{plate!r} is {what}, not a plate", "not_a_plate"))
     return whole if normalise_plate(whole) else _no_plate(plate)
 
 

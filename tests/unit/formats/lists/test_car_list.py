@@ -110,6 +110,11 @@ def test_an_invalid_json_line_fails_alone(text: str) -> None:
     assert (first.line, last.line) == (1, 3)
 
 
+def test_a_region_with_half_a_surrogate_pair_is_left_out() -> None:
+    (row,) = rows('{"plate": "A1", "region": "D\\ud800", "gate": 1}\n')
+    assert row == Row(1, "A1", 1, None)
+
+
 def test_an_overlong_line_fails_alone() -> None:
     result = rows(b"A,1\n" + b"x" * 200_000 + b"\nB,1\n")
     assert [(type(row), row.line) for row in result] == [(Row, 1), (BadRow, 2), (Row, 3)]

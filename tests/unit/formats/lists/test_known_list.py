@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import json
 from datetime import datetime
 
 import pytest
@@ -363,3 +364,9 @@ def test_below_the_lone_name_plate_a_semicolon_separates_plates() -> None:
 
 def test_a_header_with_a_line_break_is_not_its_own_title() -> None:
     assert known('Plate,"Valid\nuntil"\nAB12CDE,2027-12-31').remarks == {}
+
+
+@pytest.mark.parametrize("key", ["plate", "region", "group", "note", "permit"])
+def test_half_a_surrogate_pair_fails_only_its_row(key: str) -> None:
+    objects = [{"plate": "A1"}, {"plate": "A2", key: f"A2{REGION_MARK}D\ud800"}]
+    assert [type(it) for it in rows(json.dumps(objects))] == [PlateRow, BadRow]
