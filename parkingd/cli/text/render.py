@@ -77,7 +77,7 @@ _TABLE_COLUMNS: Final[Mapping[str, str]] = {
 """The columns of tables, which differ from those of TSV for a few kinds."""
 
 _RARE_COLUMNS: Final = frozenset(
-    {"holder", "permit", "valid_from", "days", "hours", "zone", "probably_gone"}
+    {"holder", "permit", "valid_from", "days", "hours", "zone", "probably_gone", "conflict"}
 )
 """A table has these columns only if some row has a value."""
 

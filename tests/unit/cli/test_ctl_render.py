@@ -342,3 +342,12 @@ def test_a_status_begins_with_its_verdict_and_keeps_its_other_lines() -> None:
     table, tsv = list(as_table(new, False)), list(as_tsv(new))
     assert table == ["verdict  ok: nothing needs attention", *as_table(old, False)]
     assert tsv == ["verdict.state\tok", "verdict.text\tnothing needs attention", *as_tsv(old)]
+
+
+def test_a_list_of_cars_fits_80_columns_and_names_conflicts_only_if_there_are_any() -> None:
+    car = {"plate": "ABC123", "since": "2026-08-01T13:15:30.000Z", "gate": 1, "conflict": False}
+    car |= {"entered_at_node": "gary", "dot": "6b3a8780c5ba243e:6"}
+    cars = envelope("VehicleList", "harry", 0, {"items": [car]})
+    assert max(map(len, as_table(cars, False))) <= 80
+    assert "conflict" in next(as_tsv(cars))
+    assert "CONFLICT" in next(as_table(cars | {"items": [car, car | {"conflict": True}]}, False))
