@@ -25,11 +25,12 @@ from tests.support.samples import (
     is_in,
 )
 
-LOCAL = ("0.2.0/local", "0.3.0/local", "0.4.0/local", "0.5.0/local", "0.6.0/local")
-CAMERAS = ("0.3.0/cameras", "0.4.0/cameras", "0.5.0/cameras", "0.6.0/cameras")
+VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
+LOCAL = tuple(f"{version}/local" for version in VERSIONS)
+CAMERAS = tuple(f"{version}/cameras" for version in VERSIONS if version != "0.2.0")
 
 
-@pytest.fixture(params=(*LOCAL, *CAMERAS))
+@pytest.fixture(params=(*LOCAL, *CAMERAS, "0.7.0/holidays"))
 def sample(request: pytest.FixtureRequest) -> Sample:
     return Sample(request.param)
 
