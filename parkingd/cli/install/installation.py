@@ -251,19 +251,26 @@ class Installation:
     def _check_address(self) -> None:
         if self._restore and self._address is None:
             return  # A shared address that does not work must not keep a backup out.
-        own, roles = NO_ADDRESS, set[str]()
+        own = NO_ADDRESS
         with contextlib.suppress(Error):  # No service answers.
             own = self._stored_address()
-            if service.is_active():
-                with service.connect(self._control) as park:
-                    roles = set((park.status().address_roles or {}).values())
         if (invitation := self._settings.invitation) is not None:  # 0.3.0 names no address in it.
             own = invitation.settings.get(ADDRESS, self._address or own)
         address = self._address or own
-        may_be_held = address == own and roles != {"unable"}
         shared_address.check(
-            address, self._config, is_given=bool(self._address), may_be_held=may_be_held
+            address,
+            self._config,
+            is_given=bool(self._address),
+            may_be_held=lambda: address == own and self._address_roles() != {"unable"},
         )
+
+    def _address_roles(self) -> set[str]:
+        """The members' roles for the shared address; empty if no service answers."""
+        with contextlib.suppress(Error):
+            if service.is_active():
+                with service.connect(self._control) as park:
+                    return set((park.status().address_roles or {}).values())
+        return set()
 
     def _set_address(self) -> None:
         with service.connect(self._control) as park:

@@ -7,7 +7,7 @@ import select
 import socket
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 from typing import Final
@@ -34,14 +34,16 @@ _ARP_SENDER_IP: Final = slice(14, 18)
 _BROADCAST_MAC: Final = b"\xff" * 6
 PROBES: Final = 3
 PROBE_S: Final = 0.4
+ROLE_REPORT_S: Final = 4.0
+"""The time that a member gets to report that it has taken the address: two of its checks."""
 
 
-def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) -> None:
+def check(address: str, config: Config, *, is_given: bool, may_be_held: Callable[[], bool]) -> None:
     """Raise ConfigError if the shared address would not work on this machine.
 
     ``is_given``: the address comes from --address. If it does not, a node that cannot hold the
-    address (for example, one without a port for cameras) passes the check. ``may_be_held``: another
-    machine of the car park may hold the address already.
+    address (for example, one without a port for cameras) passes the check. ``may_be_held`` says
+    whether another machine of the car park may hold the address now.
     """
     if address == NO_ADDRESS:
         return
@@ -55,9 +57,12 @@ def check(address: str, config: Config, *, is_given: bool, may_be_held: bool) ->
         what = f"this machine needs {' and '.join(missing)} to take the shared address {address}"
         hint = f"run `sudo apt install {' '.join(missing)}`, and this command again"
         raise ConfigError(what, hint)
-    if may_be_held or _is_shared(address):
+    if may_be_held() or _is_shared(address):
         return
-    if device := _answering_device(IPv4Address(address)):
+    if (device := _answering_device(IPv4Address(address))) is None:
+        return
+    time.sleep(ROLE_REPORT_S)  # The device may be a member whose keepalived has just started.
+    if not may_be_held():
         raise ConfigError(
             f"the address {address} is in use by the device {device}",
             "give --address a free one; if that is a machine of your car park, use --join instead",

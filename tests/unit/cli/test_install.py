@@ -87,6 +87,21 @@ def test_an_address_that_this_node_cannot_serve_is_refused(
         shared_address.keepalived_conf(address, config_of(api=api))
 
 
+@pytest.mark.usefixtures("routes")
+def test_a_member_that_takes_the_address_during_the_probe_is_no_other_device(monkeypatch, tmp_path):
+    monkeypatch.setattr(shared_address, "PROGRAMS", ())
+    monkeypatch.setattr(shared_address, "KEEPALIVED_CONF", tmp_path / "none")
+    monkeypatch.setattr(shared_address, "SET_UP_BY_HAND", tmp_path / "none")
+    monkeypatch.setattr(shared_address, "_answering_device", lambda _: "02:00:00:00:00:01")
+    waits = []
+    monkeypatch.setattr(shared_address, "time", SimpleNamespace(sleep=waits.append))
+    config = config_of(api="0.0.0.0:9745")
+    shared_address.check("10.0.5.77", config, is_given=False, may_be_held=lambda: bool(waits))
+    assert waits == [shared_address.ROLE_REPORT_S]
+    with pytest.raises(ConfigError, match="in use by the device 02:00:00:00:00:01"):
+        shared_address.check("10.0.5.77", config, is_given=False, may_be_held=lambda: False)
+
+
 @pytest.mark.parametrize(
     "text", ["", "0.0.0.0", "127.0.0.1", "224.0.0.18", "10.0.0.1/24", "fd00::1", "10.0.0.1\n", 1]
 )
