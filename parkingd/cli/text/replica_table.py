@@ -9,6 +9,7 @@ from parkingd.cli.text import replica_words as words
 from parkingd.client.answers import Replica, ReplicaList, answer_of
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
+from parkingd.protocol.api.replica_outcomes import ReplicaState
 
 DELIVERIES_SHOWN: Final = 5
 """The table has the latest ranges of events, and JSON has all."""
@@ -41,4 +42,11 @@ def _lines(replicas: ReplicaList) -> Iterator[str]:
 def _cells(row: Replica, replicas: ReplicaList) -> list[str]:
     vector = ["".join(words.events_of(row, origin)) for origin in replicas.origins]
     checksum = row.root[:8] if row.root else "-"
-    return [row.name, *vector, words.state_of(row), words.age_words(row.age_s), checksum]
+    return [row.name, *vector, _state(row), words.age_words(row.age_s), checksum]
+
+
+def _state(row: Replica) -> str:
+    """The state of a row. Released scripts look for ``lacks N`` in it, also for a dead node."""
+    if row.state == ReplicaState.BEHIND and words.is_last_known(row):
+        return f"lacks {row.lacks} at most"
+    return words.state_of(row)
