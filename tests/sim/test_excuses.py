@@ -30,6 +30,8 @@ def test_violation_without_an_excuse_is_raised():
         raise Violation("P2", "an entry is missing")
 
 
-def test_the_tier_exact_grants_no_excuse():
+def test_the_tier_exact_grants_no_excuse_for_a_fault():
+    with Excuses(Tier.EXACT).under(Excuse.SPLIT_READING):
+        raise Violation("P16", "a peak is wrong")
     with pytest.raises(Violation), Excuses(Tier.EXACT).under(Excuse.LOST_DISK):
         raise Violation("P2", "an entry is missing")

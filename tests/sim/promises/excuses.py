@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import Enum, unique
+from typing import Final
 
 from tests.sim.options import Tier
 from tests.sim.safety.history import Violation
@@ -33,6 +34,12 @@ class Excuse(Enum):
     NO_WAY_TO_RELAY = "A node that knows of the decision must live and reach the relay"
     INEXACT_PEAK = "After a fault, peaks can be wrong by some cars"
     DELETED_LINE = "A line that expires or is erased before every node has it"
+    SPLIT_READING = "only one of two nodes takes a misreading for a second reading"
+    ERASED_AND_IMPORTED = "a recorded stay is imported again after its plate was erased"
+
+
+WITHOUT_FAULT: Final = frozenset({Excuse.SPLIT_READING, Excuse.ERASED_AND_IMPORTED})
+"""The limits that need no fault of a machine or of the network."""
 
 
 class Tally(Counter[tuple[Excuse, str]]):
@@ -53,7 +60,7 @@ class Tally(Counter[tuple[Excuse, str]]):
 
 
 class Excuses:
-    """Counts the excuses of one run. The tier `exact` grants none."""
+    """Counts the excuses of one run. The tier `exact` grants only those of `WITHOUT_FAULT`."""
 
     def __init__(self, tier: Tier) -> None:
         self._tier = tier
@@ -62,7 +69,7 @@ class Excuses:
     @contextmanager
     def under(self, excuse: Excuse | None) -> Iterator[None]:
         """Run a strict check. With an excuse, a `Violation` is counted instead of raised."""
-        if excuse is None or self._tier is Tier.EXACT:
+        if excuse is None or (self._tier is Tier.EXACT and excuse not in WITHOUT_FAULT):
             yield
             return
         self.tally[excuse, "granted"] += 1

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
-from parkingd.core.events.kinds import Event, Exit, Removal
+from parkingd.core.events.kinds import Enter, Event, Exit, Removal
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import REPLICA_MAX
@@ -173,7 +173,7 @@ class PastOracle:
         self._check_counts(kept, _totals(it for it in quarters.gates if it.quarter >= first))
         self._check_expired(kept_ms, _totals(it for it in quarters.gates if it.quarter < first))
         self._check_cars(workload, shown)
-        self._check_peaks(machine, quarters, first)
+        self._check_peaks(machine, quarters, first, self._peak_excuse(workload))
 
     def _expected(self, identities: Iterable[Identity], apart: set[Identity]) -> dict[str, int]:
         """The totals of these lines. A request counts once, except in the lines of ``apart``."""
@@ -250,13 +250,30 @@ class PastOracle:
                     text = f"the past is wrong about {car.plate} at {event.time_ms}"
                     raise Violation("P16", text, car.plate)
 
-    def _check_peaks(self, machine: Machine, quarters: Quarters, first_kept: int) -> None:
+    def _peak_excuse(self, workload: Workload) -> Excuse:
+        """The narrowest limit of peaks that this history meets."""
+        events = self._cluster.checkers.history.events
+        bodies = [it.body for it in events.values()]
+        entered = {it.cause: it.plate for it in bodies if isinstance(it, Enter) and it.cause}
+        exits = {dot for dot, it in events.items() if isinstance(it.body, Exit)}
+        erased = {it.plate for it in workload.erasures.forgotten}
+        for body in bodies:
+            if isinstance(body, Removal) and body.is_bookkeeping and body.request in body.causes:
+                if entered.get(body.request, body.plate) != body.plate:
+                    return Excuse.SPLIT_READING
+            elif isinstance(body, Exit) and body.plate in erased and exits & set(body.covers):
+                return Excuse.ERASED_AND_IMPORTED
+        return Excuse.INEXACT_PEAK
+
+    def _check_peaks(
+        self, machine: Machine, quarters: Quarters, first_kept: int, excuse: Excuse
+    ) -> None:
         assert machine.node is not None
         inside = machine.node.state.inside
         for quarter, peak in dict(self._peaks(machine)).items():
             since, until = _time(quarter), _time(quarter + 1)
             (period,) = counted(quarters, HOUR, inside=inside, since=since, until=until)
-            with self._cluster.checkers.excuses.under(Excuse.INEXACT_PEAK):
+            with self._cluster.checkers.excuses.under(excuse):
                 if quarter >= first_kept and period.peak != peak:
                     text = f"the peak of quarter {quarter} is {period.peak}, and was {peak}"
                     raise Violation("P16", text)
