@@ -103,7 +103,12 @@ def test_each_car_is_one_command_and_at_least_one_while_nodes_are_killed(
             nodes[victim].end()
         until(lambda: len(broker.texts(lanes[lane])) > before, f"the {lane} opens for {plate}")
 
+    def owners() -> set[str]:
+        return {it["owner"] for it in nodes["ann"].read("gates")["items"]}
+
     settle()
+    # A car may get two pulses while its gate moves.
+    until(lambda: owners() == set(nodes), "the gates are shared out")
     for plate in islice(plates, CARS):
         for lane in lanes:
             drive(plate, lane)
