@@ -209,8 +209,9 @@ class Site:
         self.lab.network.set_carrier(self.lab.machine(name), is_up=False)
 
     def shake_cable(self, name: str) -> None:
-        """Each outage is too short for a message of its own."""
-        for is_up, seconds in [(False, 25), (True, 10)] * 4:
+        """Each outage is too short for a message of its own. A member is missing after 10 s, so
+        two warnings are 25 s apart, and more than `QUIET_MS`."""
+        for is_up, seconds in [(False, 25), (True, 15)] * 4:
             self.lab.network.set_carrier(self.lab.machine(name), is_up=is_up)
             last(seconds)
 
