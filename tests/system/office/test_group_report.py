@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import json
 import shutil
+import sys
 from collections.abc import Iterator
 from datetime import datetime, timedelta
 from pathlib import Path
+from urllib.parse import urlsplit
 from zoneinfo import ZoneInfo
 
 import pytest
 
 import parkingd
-from tests.support.harness import ctl_plain
+from tests.support.harness import Cluster, ctl_plain
 from tests.support.http import fetch, json_headers
 from tests.support.polling import until
-from tests.system.office.attended_lot import AttendedLot, attended_lot
+from tests.system.office.attended_lot import GATES, AttendedLot, attended_lot, office_url
 from tests.system.office.browser import PROGRAM
 from tests.system.office.desk import Desk
 
@@ -52,6 +54,8 @@ def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
                     )
         node.read("list", "remove", "AA1")
         until(lambda: node.ctl("digest").status == 0, "all nodes agree")
+        for daemon in running.daemons:
+            daemon.wait_for("past")
         yield running
 
 
@@ -95,3 +99,29 @@ def test_the_office_shows_and_saves_the_groups(lot: AttendedLot, tmp_path: Path)
         text = until(lambda: file.exists() and file.read_text("utf-8"), "the file is saved")
         assert str(text).splitlines()[1] == "Acme,3,5.50,2,0,0.00,1"
         assert desk.faults() == []
+
+
+@pytest.mark.skipif(shutil.which(PROGRAM) is None, reason=f"needs {PROGRAM}")
+def test_the_open_report_follows_when_the_node_has_copied_the_journal(cluster: Cluster) -> None:
+    gary = cluster.start("gary")
+    gary.read("set", "gate-name", 1, GATES[1])
+    gary.read("list", "add", "AA1", "--group", "Acme")
+    gary.read("track", "AA1", 1)
+    may_copy = cluster.root / "may-copy"
+    copies_later = (
+        "from os.path import exists;"
+        "from parkingd.protocol.history.journal_sync.pull import JournalPull;"
+        "tick = JournalPull.tick;"
+        f"JournalPull.tick = lambda *args: exists({str(may_copy)!r}) and tick(*args);"
+        "from parkingd.cli.parkingd import main; main()"
+    )
+    larry = cluster.start("larry", "--office", 0, command=(sys.executable, "-c", copies_later))
+    larry.wait_for("members=2", "synced")
+    url = f"https://127.0.0.1:{urlsplit(office_url(larry)).port}/"
+    with Desk() as desk:
+        AttendedLot([larry], url, [], "").sign_in(desk, "manager", "operator")
+        desk.go_to("week")
+        desk.sees("still copying")
+        may_copy.touch()
+        until(lambda: "still copying" not in desk.text(), "the report has lost its warning")
+        desk.sees("Acme")

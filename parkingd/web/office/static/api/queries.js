@@ -28,6 +28,8 @@ const FAILED_MS = 5000;
 const SILENT_MS = 10_000;
 const SLOW_MS = 3000;
 const RETRY_MS = 2000;
+/** An answer of a node that still copies the journal is provisional, and is kept only this long. */
+const COPYING_MS = 5000;
 /** A timer may fire a little early, which must not skip a whole tick. */
 const SLACK_MS = 100;
 
@@ -140,14 +142,18 @@ export function loadWanted() {
 
 /** @param {Entry} entry */
 async function load(entry) {
+  const repeatWithin = (/** @type {number} */ delayMs) => {
+    entry.dueMs = Math.min(entry.dueMs, performance.now() + delayMs);
+  };
   entry.isLoading = true;
   entry.dueMs = performance.now() + entry.everyMs - SLACK_MS;
   try {
     entry.result = { value: await entry.load() };
+    if (Object(entry.result.value).is_copying) repeatWithin(COPYING_MS);
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     entry.result = { ...entry.result, error };
-    if (error.status !== 400) entry.dueMs = Math.min(entry.dueMs, performance.now() + RETRY_MS);
+    if (error.status !== 400) repeatWithin(RETRY_MS);
     const who = entries.get("session");
     if (error.status === 401 && who && who !== entry) who.dueMs = 0;
   } finally {
