@@ -111,7 +111,13 @@ class Browser:
 
     def until(self, script: str, what: str) -> Any:
         """Wait until an expression is true in the page."""
-        return until(lambda: self.evaluate(script), what)
+        return until(lambda: self.evaluate(script), lambda: f"{what}; {self._diagnosis()}")
+
+    def _diagnosis(self) -> str:
+        """What the page shows, and why requests have failed."""
+        failed = (it["params"] for it in self.events if it["method"] == "Network.loadingFailed")
+        errors = sorted({it["errorText"] for it in failed})
+        return f"the page shows {self.evaluate('document.body?.innerText')!r}, errors: {errors}"
 
     def text(self) -> str:
         """The visible text of the page."""
