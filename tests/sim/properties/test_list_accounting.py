@@ -27,9 +27,10 @@ from tests.support.ruled_lots import lot_with
 
 pytestmark = pytest.mark.slow
 
+# Too few letters to spell a word such as "status", which gives a header a meaning.
 WORDS = st.one_of(
     st.text(letters, min_size=5, max_size=12).map(start.__add__)
-    for start, letters in (("Zq", "aeioukmnprst"), ("Жщ", "аеиоклмнп"), ("ヅヂ", "アイウカキク"))
+    for start, letters in (("Zq", "aoujqw"), ("Жщ", "аоужщц"), ("ヅヂ", "アイウカキク"))
 )
 DAYS = st.dates(date(2015, 1, 1), date(2045, 1, 1))
 FORMS = (
