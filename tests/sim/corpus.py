@@ -35,6 +35,9 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
     ("exact", 881015): "the first car of a permit comes again while the second is inside",
     ("exact", 563438031): "the ticket of the permit's other car, which is inside, has not begun",
     ("exact", 132078583): "one copy of a request is denied, and a later copy is admitted",
+    ("exact", 390416016): "the driver leaves on the denial, before the copy is admitted",
+    ("storm", 390415940): "a second reading shares a pulse, and a hung disk fails its response",
+    ("storm", 390415981): "a stranded driver's plate is read again in Cyrillic letters",
     ("storm", 15): "one plate is inside both with and without its region",
 }
 """Seed -> the rare state that it reached."""

@@ -27,6 +27,7 @@ class Excuse(Enum):
     QUICK_RETURN = "the third passage can be taken for a second reading of the first"
     READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
+    ADMITTED_COPY = "one copy of a request is denied, and a later copy is admitted"
     LOSS = "Every lost message can add a retry"
     UNHEALTHY = "The deadlines apply to healthy nodes"
     BROKEN_LINK = "A gate can lack an owner while single links are broken"
@@ -38,7 +39,9 @@ class Excuse(Enum):
     ERASED_AND_IMPORTED = "a recorded stay is imported again after its plate was erased"
 
 
-WITHOUT_FAULT: Final = frozenset({Excuse.SPLIT_READING, Excuse.ERASED_AND_IMPORTED})
+WITHOUT_FAULT: Final = frozenset(
+    {Excuse.ADMITTED_COPY, Excuse.SPLIT_READING, Excuse.ERASED_AND_IMPORTED}
+)
 """The limits that need no fault of a machine or of the network."""
 
 

@@ -8,6 +8,8 @@ running node that knows the barrier. If that process lives on, one of these must
 - A node writes a `barrier_failed` line for the car.
 - Such a line or a denial, for another reading of the same visit, already shows the driver.
 - A response states why no pulse is due.
+- The car was read before, and the relay has just had a command. A failing disk can withhold the
+  response that says so.
 
 No line may report a stranded driver without a cause:
 
@@ -24,6 +26,7 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.protocol.api import reading_warnings as said
 from parkingd.protocol.api.commands import AskToEnter, RecordExit
 from parkingd.protocol.api.effects import Effects
@@ -45,6 +48,8 @@ LIVE_MS: Final = 4_000
 """A reading of this age is live by every clock."""
 VISIT_MS: Final = 60_000
 """The readings of one plate within this time are one waiting driver, who needs only one line."""
+SHARED_MS: Final = 5_000
+"""A second reading within this time after a command shares that pulse."""
 BACKLOG_MS: Final = 500
 """For this long after a pause, a node cannot tell how long a request has waited for it."""
 CATCH_UP_MS: Final = 2_000
@@ -63,6 +68,7 @@ class _Reading:
     """One request id, with all its copies and retries."""
 
     plate: str
+    """The plate in the form that all its spellings share."""
     first_ms: int
     """When a client first sent the id."""
     outcome: str | None = None
@@ -80,6 +86,8 @@ class OutcomeChecker:
         """Machine, process and request id -> when the reading arrived there, new and live."""
         self._shown_ms: dict[str, int] = {}
         """Plate -> when a node last wrote a denial or a failed opening for it."""
+        self._command_ms = -SHARED_MS
+        """When the relay last got a command."""
         self.counts: Counter[str] = Counter()
         """The readings that were checked, by their first outcome."""
         self.undecided_lines = 0
@@ -91,7 +99,7 @@ class OutcomeChecker:
             id_ = command.request or b""
             if id_:
                 self._handles[request.handle] = id_
-                self._readings.setdefault(id_, _Reading(command.plate, request.first_ms))
+                self._readings.setdefault(id_, _Reading(_key(command.plate), request.first_ms))
 
     def arrived(self, machine: Machine, request: SentRequest) -> None:
         """Expect an outcome, if the request that the node reads now is a new and live reading."""
@@ -108,6 +116,7 @@ class OutcomeChecker:
 
     def note_command(self) -> None:
         """Note that the relay has got a command."""
+        self._command_ms = self._cluster.time_ms
         for reading in self._readings.values():
             reading.outcome = reading.outcome or "pulse"
 
@@ -127,7 +136,7 @@ class OutcomeChecker:
         if line.type == BARRIER_FAILED:
             self._judge_failure(machine, line, reading)
         if line.type in (BARRIER_FAILED, DENIED) and line.plate:
-            self._shown_ms[line.plate] = self._cluster.time_ms
+            self._shown_ms[_key(line.plate)] = self._cluster.time_ms
         if reading is None:
             return
         if line.type == BARRIER_SKIPPED:
@@ -167,6 +176,8 @@ class OutcomeChecker:
             return
         if self._shown_ms.get(reading.plate, -VISIT_MS) > reading.first_ms - VISIT_MS:
             reading.outcome = reading.outcome or "already_waiting"
+        if reading.outcome is None and self._shares_last_pulse(reading):
+            reading.outcome = "pulse"
         if reading.outcome is not None:
             self.counts[reading.outcome] += not reading.is_counted
             reading.is_counted = True
@@ -176,6 +187,19 @@ class OutcomeChecker:
             age_ms = cluster.time_ms - self._expected_ms[machine.index, process, id_]
             text = f"{id_.hex()} has no outcome {age_ms} ms after it reached {machine.name}"
             raise Violation("P12", text, reading.plate)
+
+    def _shares_last_pulse(self, reading: _Reading) -> bool:
+        """Whether the same car was read before a command that this reading closely follows."""
+        return reading.first_ms - self._command_ms < SHARED_MS and any(
+            it is not reading
+            and it.plate == reading.plate
+            and 0 <= self._command_ms - it.first_ms < SHARED_MS
+            for it in self._readings.values()
+        )
+
+
+def _key(plate: str) -> str:
+    return without_region(normalise_plate(plate) or plate)
 
 
 def _knows_barrier(machine: Machine) -> bool:

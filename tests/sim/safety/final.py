@@ -230,6 +230,14 @@ class FinalChecker:
     def _surviving(self, event: GateEvent) -> list[Dot]:
         return [one.dot for one in event.acknowledged if self.survives(one)]
 
+    def _excuse_for_driving_off(self, event: GateEvent) -> Excuse:
+        """Why a car that has driven off may be on record. Its driver ignores the responses to the
+        copies that a camera sends to the other nodes."""
+        is_acknowledged = event.request in self.checkers.acknowledged_entries
+        if self.cluster.options.to_all_nodes and is_acknowledged:
+            return Excuse.ADMITTED_COPY
+        return Excuse.UNUSED_ADMISSION
+
     def _check_car(self, name: str, node: Node, car: Car) -> None:
         """The car's last gate event, if certainly on record, decides whether it is inside."""
         events = [event for event in car.events if event.happened or self._admissions(event)]
@@ -239,7 +247,7 @@ class FinalChecker:
             return
         last = events[-1]
         if not last.happened:
-            with self.checkers.excuses.under(Excuse.UNUSED_ADMISSION):
+            with self.checkers.excuses.under(self._excuse_for_driving_off(last)):
                 if node.state.stays.visible(car.plate):
                     raise Violation("P3", f"{name} shows {car.plate}, which drove off", car.plate)
             return
