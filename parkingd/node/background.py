@@ -31,10 +31,13 @@ class BackgroundWork:
 
     def is_pending(self, now: Now) -> bool:
         """Whether `do_unit` has something to do."""
-        return self.is_awaited(now) or self._parts.dispatcher.may_import(now)
+        parts = self._parts
+        return (
+            self._must_count or parts.snapshots.server.may_send or parts.dispatcher.may_import(now)
+        )
 
     def is_awaited(self, now: Now) -> bool:
-        """Whether there is work that must not rest. Decisions are exact only with a current count,
+        """Whether some pending work must not rest. Decisions are exact only with a current count,
         and a node that receives a snapshot serves no gate meanwhile."""
         parts = self._parts
         return (

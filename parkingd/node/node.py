@@ -995,11 +995,11 @@ class Node:
         ``rest_ms``: until this time, only awaited `background` work is due."""
         now = self._now
         due_ms = self._schedule.next_deadline(now.mono_ms)
+        if not self.background.is_pending(now):
+            return due_ms
         if self.background.is_awaited(now):
             return now.mono_ms
-        if self.background.is_pending(now):
-            return min(due_ms, max(now.mono_ms, rest_ms))
-        return due_ms
+        return min(due_ms, max(now.mono_ms, rest_ms))
 
     def take_effects(self) -> Effects:
         """Hand over the effects that have accumulated since the last call, in the order in which
