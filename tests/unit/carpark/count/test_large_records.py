@@ -82,6 +82,17 @@ def test_cars_are_recorded_while_a_new_setting_is_applied_in_slices(large_lot):
     assert (large_lot.after(), state.count.is_behind) == (5, False)
 
 
+def test_a_count_that_is_behind_catches_up_without_a_rest(large_lot):
+    box = large_lot.a
+    large_lot.do("set_count", count="listed")
+    large_lot.after()
+    large_lot.do("set_count", count="likely")
+    box.tick()
+    now_ms = box.now.mono_ms
+    assert box.node.state.is_count_behind
+    assert box.node.next_deadline(now_ms + 1_000) == now_ms
+
+
 def test_the_groups_follow_a_large_change_in_slices(lot, monkeypatch):
     lot.do("set_group_spaces", group="staff", spaces=9)
     for plate in PLATES:
