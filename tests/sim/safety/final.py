@@ -234,7 +234,7 @@ class FinalChecker:
         """Why a car that has driven off may be on record. Its driver ignores the responses to the
         copies that a camera sends to the other nodes."""
         is_acknowledged = event.request in self.checkers.acknowledged_entries
-        if self.cluster.options.to_all_nodes and is_acknowledged:
+        if self.cluster.options.to_all_nodes and event.is_denied and is_acknowledged:
             return Excuse.ADMITTED_COPY
         return Excuse.UNUSED_ADMISSION
 

@@ -55,6 +55,7 @@ class Arrival:
             self._gate, self._seen = 1, None
             self.ask()
         else:
+            event.is_denied = outcome.decision == "denied"
             self._give_up(outcome.reason)
 
     def _drive_up(self, decision: outcomes.Decision) -> None:

@@ -83,6 +83,8 @@ class GateEvent:
     """False: the event happened but was reported to no node."""
     happened: bool = True
     """False: the car requested entry but no barrier opened. A record may still exist."""
+    is_denied: bool = False
+    """The driver has left because the response was a denial."""
     acknowledged: list[Acknowledged] = field(default_factory=list)
     again: bytes | None = None
     """The request id of a second reading. A node restarted between the readings may record it."""
