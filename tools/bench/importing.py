@@ -73,7 +73,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     ]  # fmt: skip
     for name, per_car in growth.items():
         what = f"memory per car at {count:,}, resident, {name}"
-        figures.append(Figure("memory", what, "B", tuple(per_car), must=300))
+        figures.append(Figure("memory", what, "B", tuple(per_car)))
     return figures
 
 

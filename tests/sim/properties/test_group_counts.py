@@ -93,9 +93,8 @@ def test_the_counts_equal_a_recount(first_seed: int) -> None:
             else:
                 state.apply(event)
             now_ms = max(0, now_ms + rng.randrange(-4, 7))
-            if rng.random() < 0.4:
-                state.stays.pack()
-            elif state.metadata.has_groups or state.metadata.limits:
+            is_read = rng.random() >= 0.4  # Changes pile up between two readings.
+            if is_read and (state.metadata.has_groups or state.metadata.limits):
                 check(state, now_ms, f"seed {seed}, event {seq}")
 
 

@@ -537,7 +537,7 @@ def test_a_repair_from_a_snapshot_that_precedes_an_erasure_does_not_bring_the_pl
     state = a.node.state
     sent, context = {dot_of(record): record for record in state.records()}, state.context.copy()
     forget(a)
-    assert not state.drop_damaged(state.cut(), context, sent)
+    assert not state.drop_damaged(state.records(), context, sent)
     state.restore(sent.values(), frozenset())
     assert "KA314" not in repr(state.records())
 

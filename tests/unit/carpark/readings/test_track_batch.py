@@ -7,6 +7,7 @@ from hashlib import blake2b
 
 import pytest
 
+from parkingd.core.cars.stays import Stays
 from parkingd.core.events.erased import erased_key
 from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, Track
 from parkingd.protocol.api.facts import StorageFailed
@@ -22,17 +23,18 @@ from tests.support.sample_requests import ODD, REGULARS
 
 
 @pytest.mark.slow
-def test_cars_that_come_back_are_packed_at_once_also_after_an_erasure(stage, pair):
+def test_cars_that_come_back_take_the_batch_path_also_after_an_erasure(stage, pair, monkeypatch):
     a, b = pair
     plates = [letter * 5 for letter in "ABCD"]
     for plate in plates:
         a.exit(plate)
     a.submit(ForgetPlate("GONE1"))
     stage.pass_ms(60_000)
+    monkeypatch.delattr(Stays, "add_stay")  # The path of a single stay.
     submit_batch(a, 50, 50, 50, 50)
     for box in (a, b):
         assert box.node.state.stays.erased
-        assert box.node.state.stays.seen_packed(plates)
+        assert [stay[3] for stay in box.node.state.stays.all_visible()] == plates
 
 
 def test_an_erased_key_is_the_hash_of_its_plate_in_base_32():
@@ -59,17 +61,12 @@ def test_a_batch_is_neither_acknowledged_nor_replicated_before_it_is_on_disk(pai
     assert (a.answer(100).plate, a.answer(101).plate, b.node.state.inside) == ("AAAAA", "BBBBB", 2)
 
 
-def test_packed_and_unpacked_stays_of_a_batch_are_listed_identically(stage, pair):
+def test_the_stays_of_a_batch_are_listed(stage, pair):
     a, _ = pair
     submit_batch(a, 50, 50)
-    assert a.node.state.stays.seen_packed(["AAAAA", "BBBBB"])
-    packed = a.submit(ReadVehicles())
-    assert a.shown("AAAAA")
-    assert not a.node.state.stays.seen_packed(["AAAAA", "BBBBB"])
-    unpacked = a.submit(ReadVehicles())
+    listing = a.submit(ReadVehicles())
     stage.pass_ms(10)
-    assert len(a.answer(packed).rows) == 2
-    assert a.answer(packed) == a.answer(unpacked)
+    assert [plate for plate, *_ in a.answer(listing).rows] == ["AAAAA", "BBBBB"]
 
 
 def test_an_undated_request_in_a_batch_has_no_effect_after_its_deadline(pair):
