@@ -18,7 +18,6 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import ClassVar, TypeVar
 
-from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.node.node import Node
 from parkingd.protocol.api.commands import Command, RecordExit, Track
@@ -339,7 +338,7 @@ class Box:
 
     def shown(self, plate: str) -> set[Dot]:
         """The dots of the stays that count as inside."""
-        return {(stay[ORIGIN], stay[SEQ]) for stay in self.node.state.stays.visible(plate)}
+        return {(stay.origin, stay.seq) for stay in self.node.state.stays.visible(plate)}
 
     def has_logged(self, name: str) -> bool:
         """Whether the node has logged an event of this name."""

@@ -16,7 +16,7 @@ from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.cars.unmatched import likely_exit
-from parkingd.core.events.records import EFFECT_PLATE, GATE, effect_dot
+from parkingd.core.events.records import effect_dot
 from parkingd.core.lot.registers import FORGIVING, STRICT
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
@@ -41,7 +41,7 @@ def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
     if state.metadata.policy != FORGIVING:
         return bool(counted) and likely_exit(state.stays, counted) is None
     return any(
-        stay[GATE] != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
+        stay.gate != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
         for stay in counted
     )
 
@@ -76,8 +76,8 @@ def already_inside_hint(state: LotState, plate: str, gate: int) -> str:
     misread_exit = likely_exit(state.stays, inside) if inside else None
     if misread_exit is not None:
         _, effect = misread_exit
-        if not is_unreadable(effect[EFFECT_PLATE]):
+        if not is_unreadable(effect.plate):
             origin, seq = effect_dot(effect)
             settle = f"parkingd-ctl remove {plate} --exit {replica_hex(origin)}:{seq}"
-            return other_plates.left_as(effect[EFFECT_PLATE], settle)
+            return other_plates.left_as(effect.plate, settle)
     return f"if it has left, `parkingd-ctl exit {plate} {gate}`, then ask again"

@@ -13,7 +13,7 @@ from typing import Final
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
 from parkingd.core.cars.rights import Rights
 from parkingd.core.events.kinds import Correction, Enter, Event
-from parkingd.core.events.records import PLATE, Stay
+from parkingd.core.events.records import Stay
 from parkingd.core.lot.registers import SPACES_MAX
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
@@ -29,7 +29,7 @@ def quota_refusal(
 ) -> Refusal | None:
     """The refusal for a car that gets no place in one of its quotas. ``waiting`` is the car's own
     stay if it waits at the barrier."""
-    plates = (key,) if waiting is None else (key, waiting[PLATE])
+    plates = (key,) if waiting is None else (key, waiting.plate)
     for quota in quotas_of(rights, state.metadata):
         if not any(state.has_place(quota, it, now_ms) for it in plates):
             return _refusal(quota, state.quota_queue(quota.key, now_ms))

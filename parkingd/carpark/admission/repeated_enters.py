@@ -22,7 +22,6 @@ from parkingd.carpark.readings.waiting_cars import (
     WaitingCars,
     may_be_one_car,
 )
-from parkingd.core.events.records import GROUP, PLATE
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.plates.normalization import NO_READING, is_unreadable, unreadable_key
 from parkingd.core.time.hybrid import physical_ms
@@ -95,7 +94,7 @@ class RepeatedEnters:
                 if stay is not None:
                     car.waiting = stay
                     if not self._waiting_cars.is_better(car.key, stay, now):
-                        judged = stay[PLATE]
+                        judged = stay.plate
         if judged != car.key or car.placed is not None or car.waiting is not None:
             now_ms = shared.clock.cluster_time_ms(now)
             car.listed, car.lapse = look_up(shared.replica.state, judged, now_ms, car.waiting)
@@ -139,8 +138,8 @@ class RepeatedEnters:
             is_ended = car.placed is not None and car.placed.step is Step.KEEP
             return Refusal(Denial.PASSAGE_ENDED, hint) if is_ended else None
         now_ms = self._shared.clock.cluster_time_ms(now)
-        before, _ = look_up(state, stay[PLATE], now_ms)
-        if before is None or before[GROUP] in ("", car.group):
+        before, _ = look_up(state, stay.plate, now_ms)
+        if before is None or before.group in ("", car.group):
             return None
         is_full = state.group_spaces(now_ms).room(car.group) <= 0
         if is_full and self._shared.gate_mode(car.gate, now) != OPEN:
@@ -163,7 +162,7 @@ class RepeatedEnters:
         else:
             warnings = (placed.warning,)
         if not is_unreadable(car.key) and warnings[0] == WARNING_READ_AGAIN:
-            self._note(car.key if WARNING_CORRECTED in warnings else stay[PLATE], car.gate, now)
+            self._note(car.key if WARNING_CORRECTED in warnings else stay.plate, car.gate, now)
         if placed is not None:
             passages.note_message(self._shared, placed, now)
         return warnings

@@ -10,9 +10,8 @@ from __future__ import annotations
 from parkingd.carpark.admission.passback import already_inside_hint, is_passback
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
 from parkingd.carpark.admission.quotas import quota_refusal
-from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.rights import Rights, Standing
-from parkingd.core.events.records import DETAILS, REASON, Listed, Stay
+from parkingd.core.events.records import Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.plates.normalization import is_unreadable
@@ -47,7 +46,7 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) 
     if mode == CLOSED:
         return Refusal(Denial.GATE_CLOSED)
     if car.listed is not None and car.is_blocked and mode != OPEN:
-        return Refusal(Denial.PLATE_DENIED, car.listed[DETAILS][REASON])
+        return Refusal(Denial.PLATE_DENIED, car.listed.reason)
     if car.waiting is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
     if car.listed is None and mode != OPEN and modes.admits_only_known(car.gate, time):
@@ -77,6 +76,6 @@ def _lapse(rights: Rights) -> Refusal | None:
         case Standing.NOT_BEGUN:
             why = "has not begun yet"
         case _:
-            why = f"applies only {terms_of(rights.ticket).schedule}"
+            why = f"applies only {rights.ticket.terms.schedule}"
     detail = ((CAUSE, rights.standing.value),)
     return Refusal(Denial.UNKNOWN_PLATE, f"the entry of this plate {why}", detail)

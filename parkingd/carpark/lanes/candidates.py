@@ -14,7 +14,6 @@ from collections.abc import Sequence
 from parkingd.carpark.readings.car_events.near_matches import counted_key
 from parkingd.carpark.readings.car_events.plate_keys import readable_key
 from parkingd.core.cars.list_matches import similar_blocked
-from parkingd.core.events.records import EFFECT_PLATE
 from parkingd.core.lot.registers import LOOK_ALIKES, OFF
 from parkingd.core.plates.normalization import is_tag, partial_key
 from parkingd.core.time.ids import Now
@@ -37,7 +36,7 @@ def chosen_candidate(
     others = [it for it in keys if it is not None and it != best and not is_tag(it)]
     effect = command.request and shared.replica.state.stays.request_effect(command.request)
     if effect:  # A retry keeps its plate although the setting or the list has changed.
-        chosen = effect[EFFECT_PLATE] if effect[EFFECT_PLATE] in others else None
+        chosen = effect.plate if effect.plate in others else None
     else:
         is_entry = not isinstance(command, RecordExit)
         chosen = _sole_match(shared, best, others, now, is_entry=is_entry)

@@ -19,7 +19,6 @@ from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.events.erased import erased_among, erased_key, erasure_register
 from parkingd.core.events.kinds import Setting
-from parkingd.core.events.records import EFFECT_PLATE, PLATE
 from parkingd.core.plates.normalization import (
     legacy_key,
     may_be_same_car,
@@ -69,7 +68,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         return invalid_plate(text)
     state = shared.replica.state
     stays = state.stays
-    listed = [entry[PLATE] for entry in state.plate_list.entries_matching(plate)]
+    listed = [entry.plate for entry in state.plate_list.entries_matching(plate)]
     others = (
         without_region(plate),
         legacy_key(text) or plate,
@@ -123,7 +122,7 @@ def _findings(state: LotState, keys: list[str], periods: int, lines: int | None)
         count = f"{lines:,} or more" if lines >= LINES_MAX else lines
         found.append("1 line of the journal" if lines == 1 else f"{count} lines of the journal")
     elif any(
-        tombstone[PLATE] == key for key in keys for tombstone in state.stays.tombstones_of(key)
+        tombstone.plate == key for key in keys for tombstone in state.stays.tombstones_of(key)
     ):
         found.append("its exit")
     return found
@@ -158,8 +157,8 @@ class SpellingErasure:
         if is_due:
             for bare in erased_among(state.stays.bare_keys(), state.stays.erased):
                 spellings.update(state.stays.spellings(bare))
-            spellings.update(entry[PLATE] for entry in state.plate_list.entries.values())
-            plates = (effect[EFFECT_PLATE] for effect in state.stays.requests.values())
+            spellings.update(entry.plate for entry in state.plate_list.entries.values())
+            plates = (effect.plate for effect in state.stays.requests.values())
             # The plate of a car that has a stay or a tombstone is among the spellings.
             spellings.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
         for plate in sorted(it for it in spellings if lacks_register(state, it)):

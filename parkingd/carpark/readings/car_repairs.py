@@ -33,18 +33,7 @@ from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling
 from parkingd.core.events.kinds import (
     MATCHED_NONE,
 )
-from parkingd.core.events.records import (
-    EFFECT_PLATE,
-    EFFECT_TIME,
-    EFFECT_VERB,
-    GATE,
-    PLATE,
-    Stay,
-    dot_of,
-    effect_dot,
-    stay_cause,
-    time_of,
-)
+from parkingd.core.events.records import Stay, dot_of, effect_dot, stay_cause, time_of
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     DOT_ORIGIN,
@@ -138,17 +127,17 @@ class CarRepairs:
             self._shared.replica,
             plate,
             plate,
-            misread[GATE],
+            misread.gate,
             command.request,
             physical_ms=self._shared.event_time_ms(now),
-            at=time_of(misread),
+            at=misread.time,
             since_ms=_previous_entry_ms(stays, misread),
             misread=misread,
         )
         warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
         stay_s = stay_seconds(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)
-        return Exit(plate, misread[GATE], MATCHED_WORDS[body.matched], stay_s, dot, warnings)
+        return Exit(plate, misread.gate, MATCHED_WORDS[body.matched], stay_s, dot, warnings)
 
     def _remove(self, command: Remove, now: Now) -> Outcome:
         plate = key_of(self._shared, command.plate)
@@ -188,10 +177,10 @@ class CarRepairs:
             hint = "`parkingd-ctl unmatched` lists the unmatched exits"
             return Failure(ErrorCode.UNKNOWN_EXIT, f"no unmatched exit {shown} is known here", hint)
         request, exit_effect = unmatched
-        left_as = exit_effect[EFFECT_PLATE]
+        left_as = exit_effect.plate
         effect = stays.request_effect(settling_request(request))
         if effect is not None:
-            settled_as = effect[EFFECT_PLATE]
+            settled_as = effect.plate
             if settled_as != plate:
                 reason = f"that exit is already settled: its car was recorded as {settled_as}"
                 return Failure(ErrorCode.EXIT_SETTLED, reason)
@@ -210,7 +199,7 @@ def settle(
     """Record that the car of ``plate`` left with the unmatched exit of this request. Returns the
     dots of the ended stays. Nothing is recorded if the plate has no stay from before that exit."""
     stays = shared.replica.state.stays
-    time, _, left_as, *_ = stays.requests[request]
+    time, left_as = stays.requests[request].time, stays.requests[request].plate
     causes = [stay_cause(stay) for stay in stays.visible(plate) if may_have_been(stay, time)]
     if not causes:
         return ()
@@ -228,15 +217,15 @@ def _previous_entry_ms(stays: Stays, stay: Stay) -> int | None:
     """The wall time in milliseconds of the earlier entry that this stay replaced; None if no
     request of the last day shows one."""
     left = max(
-        [time_of(m) for m in stays.tombstones_of(stay[PLATE]) if time_of(m) < time_of(stay)],
+        [m.time for m in stays.tombstones_of(stay.plate) if m.time < stay.time],
         default=0,
     )
     came = [
-        effect[EFFECT_TIME]
+        effect.time
         for effect in stays.requests.values()
-        if effect[EFFECT_PLATE] == stay[PLATE]
-        and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
-        and left < effect[EFFECT_TIME] < time_of(stay)
+        if effect.plate == stay.plate
+        and effect.verb in (VERB_TRACK, VERB_ENTER, VERB_IMPORT)
+        and left < effect.time < stay.time
     ]
     return hybrid.physical_ms(max(came)) if came else None
 

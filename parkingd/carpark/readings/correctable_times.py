@@ -12,7 +12,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 from parkingd.core.cars.stays import is_imported, stay_since_ms
-from parkingd.core.events.records import Stay, time_of
+from parkingd.core.events.records import Stay
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.clock.offsets import REPAIR_DELAY_MS
@@ -43,9 +43,9 @@ def slow_stays(shared: NodeContext, plate: str, slow_until: HybridTime) -> tuple
     if not slow_until or shared.is_strong:  # In that mode, etcd has ordered the records.
         return ()
     stays = shared.replica.state.stays.stays_of(plate)
-    return tuple(it for it in stays if time_of(it) < slow_until and not has_time_of_row(it))
+    return tuple(it for it in stays if it.time < slow_until and not has_time_of_row(it))
 
 
 def has_time_of_row(stay: Stay) -> bool:
     """Whether this stay is imported, with the time that its row gave."""
-    return is_imported(stay) and stay_since_ms(stay) <= hybrid.physical_ms(time_of(stay))
+    return is_imported(stay) and stay_since_ms(stay) <= hybrid.physical_ms(stay.time)

@@ -10,7 +10,6 @@ from __future__ import annotations
 from typing import Final, TypeAlias
 
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_MERGED, Correction, Enter, Exit
-from parkingd.core.events.records import EXTRA_FLAGS
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
@@ -63,9 +62,10 @@ class LastCars:
         now_ms = now.mono_ms
         offset_ms = self._shared.clock.cluster_time_ms(now) - now_ms
         if isinstance(events, PlainEntries):
-            for _, _, time, plate, gate, _, extra in events.stays:
-                if extra is None or not extra[EXTRA_FLAGS] & _NOT_READ:
-                    self.note(plate, gate, min(now_ms, physical_ms(time) - offset_ms), came=True)
+            for stay in events.stays:
+                if not stay.extra.flags & _NOT_READ:
+                    came_ms = min(now_ms, physical_ms(stay.time) - offset_ms)
+                    self.note(stay.plate, stay.gate, came_ms, came=True)
             return
         for _, _, time, body in events:
             if isinstance(body, Correction):

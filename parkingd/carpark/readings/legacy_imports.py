@@ -27,13 +27,14 @@ class LegacyImports:
         """Plate -> the time of its last exit, if no tombstone is left of it."""
         self._imported_ms: dict[tuple[int, str, int], int] = {}
         """(line, plate, gate) -> the time of the import."""
-        for request, (time, verb, key, _, _, gate, _, _) in stays.requests.items():
+        for request, effect in stays.requests.items():
             # This version's ids are random, so few pass for a line number below 16 million.
-            if verb == VERB_IMPORT and not request[-LINE_BYTES]:
-                self._imported_ms[_line_of(request), without_region(key), gate] = physical_ms(time)
-            elif verb == VERB_EXIT and not stays.tombstones_of(key):
-                plate = without_region(key)
-                self._left_ms[plate] = max(physical_ms(time), self._left_ms.get(plate, 0))
+            if effect.verb == VERB_IMPORT and not request[-LINE_BYTES]:
+                row = _line_of(request), without_region(effect.plate), effect.gate
+                self._imported_ms[row] = physical_ms(effect.time)
+            elif effect.verb == VERB_EXIT and not stays.tombstones_of(effect.plate):
+                plate = without_region(effect.plate)
+                self._left_ms[plate] = max(physical_ms(effect.time), self._left_ms.get(plate, 0))
 
     def is_known(self, row: ImportRow) -> bool:
         """Whether this row is an entry that was imported before, or whose car has left since."""

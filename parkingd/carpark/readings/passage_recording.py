@@ -22,7 +22,7 @@ from parkingd.carpark.readings.recording import (
 )
 from parkingd.carpark.readings.waiting_cars import WaitingCars
 from parkingd.core.cars.stays import VERB_REREAD, stay_since_ms
-from parkingd.core.events.records import GATE, STAY_FIELDS, Stay, Tombstone, dot_of, time_of
+from parkingd.core.events.records import Stay, Tombstone, dot_of
 from parkingd.core.plates.normalization import (
     UNREAD_WORDS,
     UNREADABLE,
@@ -146,7 +146,7 @@ class PassageRecording:
         if self._shared.replica.state.stays.visible(plate):
             warnings += (WARNING_MISSED_EXIT,)
         dot = self._waiting_cars.correct(stay, plate, command.plate, now)
-        return Entry(plate, stay[GATE], dot, stay_since_ms(stay), warnings)
+        return Entry(plate, stay.gate, dot, stay_since_ms(stay), warnings)
 
     def _unchanged(self, command: Track | RecordExit, placed: Placed) -> Outcome:
         """The response that describes the passage as it is."""
@@ -156,7 +156,7 @@ class PassageRecording:
         if isinstance(command, Track):
             since_ms = physical_ms(leg.time) if leg.stay is None else stay_since_ms(leg.stay)
             return Entry(leg.plate, command.gate, dot, since_ms, warnings)
-        if record is None or len(record) == STAY_FIELDS:
+        if record is None or isinstance(record, Stay):
             return Exit(leg.plate, command.gate, "none", None, dot, warnings)
         return exit_of_tombstone(record, dot, warnings)
 
@@ -181,7 +181,7 @@ class PassageRecording:
         outcome = _kept(WARNING_NOTHING_RECORDED)
         if record is not None:
             dot = self._waiting_cars.withdraw(record, now)
-            verb = "entered" if len(record) == STAY_FIELDS else "left"
+            verb = "entered" if isinstance(record, Stay) else "left"
             outcome = Change((dot_of(record),), (dot,), (), f"the car has not {verb}")
         if placed is not None:
             passages.note_backed_out(shared, placed, now)
@@ -201,10 +201,10 @@ class PassageRecording:
         read = Now(now.mono_ms - age_ms, now.wall_ms - age_ms)
         for each in self._waiting_cars.spellings(plate, command.gate, read):
             record = legs.latest_record(stays, each)
-            if record is not None and record[GATE] == command.gate:
-                at_ms = physical_ms(time_of(record))
-                at_ms = stay_since_ms(record) if len(record) == STAY_FIELDS else at_ms
-                is_own = command.is_entry in (None, len(record) == STAY_FIELDS)
+            if record is not None and record.gate == command.gate:
+                at_ms = physical_ms(record.time)
+                at_ms = stay_since_ms(record) if isinstance(record, Stay) else at_ms
+                is_own = command.is_entry in (None, isinstance(record, Stay))
                 if is_own and abs(read_ms - at_ms) < PASSAGE_MS:
                     return record
         return None

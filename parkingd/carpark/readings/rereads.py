@@ -33,17 +33,7 @@ from parkingd.core.events.kinds import (
     Event,
     Exit,
 )
-from parkingd.core.events.records import (
-    CAUSE,
-    GATE,
-    ORIGIN,
-    PLATE,
-    STAY_FIELDS,
-    Stay,
-    Tombstone,
-    dot_of,
-    time_of,
-)
+from parkingd.core.events.records import Stay, Tombstone, dot_of
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid
@@ -90,9 +80,9 @@ def reread_entry(stay: Stay, cause: bytes | None) -> Enter:
 
 def _read_ms(known: Stay | Tombstone) -> int:
     """The wall time in milliseconds at which the car was read. An import may be much later."""
-    if len(known) == STAY_FIELDS and is_imported(known):
+    if isinstance(known, Stay) and is_imported(known):
         return stay_since_ms(known)
-    return hybrid.physical_ms(time_of(known))
+    return hybrid.physical_ms(known.time)
 
 
 class Rereads:
@@ -175,35 +165,35 @@ class Rereads:
     ) -> bool:
         """Whether a reading at this gate and time is a duplicate of this stay or tombstone. ``ms``:
         an upper limit of the window."""
-        if known is None or known[GATE] != gate:
+        if known is None or known.gate != gate:
             return False
         reread_ms = self._shared.replica.state.metadata.reread_ms
         if self._may_lack_events():
             reread_ms = min(reread_ms, PARTITION_WINDOW_MS)
         reread_ms = reread_ms if ms is None else min(reread_ms, ms)
-        last_ms = self._last.get((known[PLATE], gate, came), now.mono_ms - reread_ms)
+        last_ms = self._last.get((known.plate, gate, came), now.mono_ms - reread_ms)
         since_ms = self._shared.event_time_ms(now) - _read_ms(known)
         return abs(since_ms) < reread_ms or abs(now.mono_ms - last_ms) < reread_ms
 
     def came_again(self, stay: Stay, request: bytes | None, now: Now, at: HybridTime | None) -> Dot:
         """Handle a duplicate reading of an entry. Returns the dot of the event that represents it.
         ``at``: the time of the reading, if it is recorded late."""
-        self.record_request_id(stay[PLATE], request, now, came=True, into=stay[CAUSE])
+        self.record_request_id(stay.plate, request, now, came=True, into=stay.cause)
         replica = self._shared.replica
         physical_ms = self._shared.event_time_ms(now)
         stays = replica.state.stays
         cause = None if request is None else restamp_cause(request)
         is_recorded = cause is not None and stays.request_effect(cause) is not None
-        is_earlier = at is not None and at <= time_of(stay) and not self.is_future(stay, now)
+        is_earlier = at is not None and at <= stay.time and not self.is_future(stay, now)
         if is_earlier and not self._is_comparable(stay):
             is_earlier = False
-            at = time_of(stay) + 1
+            at = stay.time + 1
         if is_recorded or is_earlier or not self._is_in_doubt(stay, now):
             return dot_of(stay)
         earlier = requests_of(stays, (stay,))
         event = self._record(reread_entry(stay, cause), now, at)
         if earlier:
-            replica.mint(removals.merge(stay[PLATE], cause, earlier), physical_ms)
+            replica.mint(removals.merge(stay.plate, cause, earlier), physical_ms)
         return event.origin, event.seq
 
     def left_again(
@@ -211,10 +201,8 @@ class Rereads:
     ) -> Dot:
         """Handle a duplicate reading of an exit. Returns the dot of the event that represents it.
         ``at`` is as in `came_again`."""
-        self.record_request_id(tombstone[PLATE], request, now, came=False)
-        is_earlier = (
-            at is not None and at <= time_of(tombstone) and not self.is_future(tombstone, now)
-        )
+        self.record_request_id(tombstone.plate, request, now, came=False)
+        is_earlier = at is not None and at <= tombstone.time and not self.is_future(tombstone, now)
         if is_earlier or not self._is_in_doubt(tombstone, now):
             return dot_of(tombstone)
         event = self._record(restamped_exit(tombstone), now, at)
@@ -232,7 +220,7 @@ class Rereads:
 
     def is_future(self, known: Stay | Tombstone, now: Now) -> bool:
         """Whether a fast clock has stamped this entry or exit."""
-        return time_of(known) > hybrid.latest_of(self._shared.event_time_ms(now))
+        return known.time > hybrid.latest_of(self._shared.event_time_ms(now))
 
     def _record(self, body: Enter | Exit, now: Now, at: HybridTime | None) -> Event:
         replica = self._shared.replica
@@ -272,9 +260,9 @@ class Rereads:
             return
         shared = self._shared
         stays = shared.replica.state.stays
-        inside = [stay for stay in stays.visible(body.plate) if stay[GATE] == body.gate]
-        latest = max(inside, key=lambda stay: (time_of(stay), *dot_of(stay)), default=None)
-        if latest is None or latest[ORIGIN] != shared.replica_id:
+        inside = [stay for stay in stays.visible(body.plate) if stay.gate == body.gate]
+        latest = max(inside, key=lambda stay: (stay.time, *dot_of(stay)), default=None)
+        if latest is None or latest.origin != shared.replica_id:
             return
         # An old entry may also arrive just now, ahead of its exit.
         others = (stay for stay in inside if dot_of(stay) != dot_of(latest))
@@ -282,7 +270,7 @@ class Rereads:
         kept = next((it for it in others if abs(_read_ms(latest) - _read_ms(it)) < within_ms), None)
         if kept is not None:
             requests = requests_of(stays, (latest,))
-            removal = removals.merge(body.plate, kept[CAUSE], requests, (dot_of(latest),))
+            removal = removals.merge(body.plate, kept.cause, requests, (dot_of(latest),))
             shared.replica.mint(removal, shared.event_time_ms(now))
 
     def recent_similar_plates(self, plate: str, gate: int, now: Now) -> tuple[str, ...]:

@@ -60,6 +60,6 @@ def track_batch(
 
 def _recorded(new: NewCars) -> list[Outcome]:
     return [
-        Entry(plate, gate, (origin, seq), time >> COUNTER_BITS)
-        for seq, origin, time, plate, gate, _, _ in new.record()
+        Entry(stay.plate, stay.gate, (stay.origin, stay.seq), stay.time >> COUNTER_BITS)
+        for stay in new.record()
     ]

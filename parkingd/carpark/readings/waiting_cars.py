@@ -22,7 +22,7 @@ from typing import Final
 from parkingd.carpark.readings.car_events import hand_counts, legs, passages, stand_ins
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.core.events.kinds import MATCHED_NONE
-from parkingd.core.events.records import GATE, MATCHED, PLATE, STAY_FIELDS, Stay, Tombstone, time_of
+from parkingd.core.events.records import Stay, Tombstone
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, HybridTime, Now
@@ -57,7 +57,7 @@ class WaitingCars:
         named_stays = stays.visible(earlier.key) if earlier.key else ()
         for named in named_stays:
             is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
-            if named[GATE] == gate and (plate == earlier.key or not is_other):
+            if named.gate == gate and (plate == earlier.key or not is_other):
                 return named
         within_ms = None
         if not (inside := stays.visible(plate)):
@@ -70,10 +70,8 @@ class WaitingCars:
                 left = stays.latest_tombstone_time(
                     plate
                 )  # A car that has left since is another one.
-                inside = tuple(stay for stay in stays.visible(other) if time_of(stay) > left)
-        stay = max(
-            inside, key=lambda it: (not rereads.is_future(it, read), time_of(it)), default=None
-        )
+                inside = tuple(stay for stay in stays.visible(other) if stay.time > left)
+        stay = max(inside, key=lambda it: (not rereads.is_future(it, read), it.time), default=None)
         return stay if rereads.is_duplicate(stay, gate, read, came=True, ms=within_ms) else None
 
     def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
@@ -89,10 +87,10 @@ class WaitingCars:
     def is_better(self, plate: str, stay: Stay, now: Now) -> bool:
         """Whether a second reading corrects the plate of the stay: the first reading was
         unreadable, or the second is a known plate."""
-        if plate == stay[PLATE] or is_unreadable(plate):
+        if plate == stay.plate or is_unreadable(plate):
             return False
         rights = self._shared.replica.state.rights_of(plate, self._shared.event_time_ms(now))
-        return is_unreadable(stay[PLATE]) or rights.in_effect is not None
+        return is_unreadable(stay.plate) or rights.in_effect is not None
 
     def read_again(
         self,
@@ -119,12 +117,12 @@ class WaitingCars:
             # The car's earlier reading may have been a second one, after that of its partner.
             key = other if other and self._are_partners(earlier.key, other, read) else earlier.key
             named = legs.latest_record(self._shared.replica.state.stays, key)
-            if named is not None and len(named) != STAY_FIELDS and named[GATE] == gate:
+            if named is not None and not isinstance(named, Stay) and named.gate == gate:
                 return named
         if other is None or other == plate or not self._may_be_one_exit(plate, other, read):
             return None
         tombstone = legs.latest_record(self._shared.replica.state.stays, other)
-        if tombstone is None or len(tombstone) == STAY_FIELDS or is_unreadable(plate):
+        if tombstone is None or isinstance(tombstone, Stay) or is_unreadable(plate):
             return None
         return tombstone if self._rereads.is_duplicate(tombstone, gate, read, came=False) else None
 
@@ -152,7 +150,7 @@ class WaitingCars:
     def correct(self, stay: Stay, plate: str, text: str, now: Now) -> Dot:
         """Give the stay the plate of a later reading."""
         event = legs.correct_reading(self._shared, stay, plate, text, now)
-        note = partial(self._rereads.last_cars.correct, stay[PLATE], plate, stay[GATE])
+        note = partial(self._rereads.last_cars.correct, stay.plate, plate, stay.gate)
         self._shared.replies.when_decided(note)
         return event.origin, event.seq
 
@@ -164,7 +162,7 @@ class WaitingCars:
     def withdraw(self, record: Stay | Tombstone, now: Now) -> Dot:
         """Take an entry or exit back, with its effect on the count."""
         event = legs.withdraw(self._shared, record, now)
-        if len(record) != STAY_FIELDS and record[MATCHED] == MATCHED_NONE:
+        if not isinstance(record, Stay) and record.matched == MATCHED_NONE:
             hand_counts.note_settled(self._shared, legs.id_of(record), now)
         return event.origin, event.seq
 
@@ -177,5 +175,5 @@ class WaitingCars:
 
 
 def _warnings(plate: str, record: Stay | Tombstone) -> tuple[str, ...]:
-    other = record[PLATE]
+    other = record.plate
     return (WARNING_READ_AGAIN,) if other == plate else (WARNING_READ_AGAIN, same_car(other))

@@ -18,7 +18,7 @@ from parkingd.carpark.readings.car_repairs import settle
 from parkingd.carpark.reconcile.derived_events import ATTEMPT_MS
 from parkingd.core.cars.unmatched import unmatched_requests
 from parkingd.core.events.kinds import MATCHED_NONE, Correction, Enter, Exit
-from parkingd.core.events.records import EFFECT_TIME, PLATE, TIME, RequestEffect
+from parkingd.core.events.records import RequestEffect
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
 from parkingd.protocol.consensus.requests import Request
@@ -62,7 +62,7 @@ class LateStandIns:
             return
         late = from_ms(max(0, self._shared.event_time_ms(now) - LATE_MS))
         if isinstance(events, PlainEntries):
-            cars = [(it[PLATE], it[TIME]) for it in events.stays if it[TIME] < late]
+            cars = [(it.plate, it.time) for it in events.stays if it.time < late]
         else:
             cars = [
                 (body.plate, time)
@@ -93,9 +93,9 @@ class LateStandIns:
         state, due = self._shared.replica.state, self._due
         return {
             request
-            for request, (time, _, plate, *_) in self._unmatched(now).items()
-            if (holder := holder_of(state, plate, physical_ms(time)))
-            and (due is None or time >= due.get(holder, HYBRID_MAX))
+            for request, effect in self._unmatched(now).items()
+            if (holder := holder_of(state, effect.plate, physical_ms(effect.time)))
+            and (due is None or effect.time >= due.get(holder, HYBRID_MAX))
         }
 
     def _unmatched(self, now: Now) -> dict[bytes, RequestEffect]:
@@ -107,11 +107,13 @@ class LateStandIns:
         shared, exits = self._shared, self._unmatched(now)
         state, now_ms = shared.replica.state, shared.event_time_ms(now)
         checked = self._unchecked - exits.keys()
-        in_order = sorted(self._unchecked - checked, key=lambda it: (exits[it][EFFECT_TIME], it))
+        in_order = sorted(self._unchecked - checked, key=lambda it: (exits[it].time, it))
         for request in in_order[:CHECKS_MAX]:
             checked.add(request)
-            time, _, plate, _, _, gate, _, _ = exits[request]
-            if partner := stand_in(state, plate, gate, time, now_ms, may_be_rear=True):
+            left = exits[request]
+            if partner := stand_in(
+                state, left.plate, left.gate, left.time, now_ms, may_be_rear=True
+            ):
                 settle(shared, partner, request, removals.REASON_SAME_HOLDER, now)
                 if shared.is_strong:
                     break  # The next decision needs this one in the state.

@@ -16,9 +16,6 @@ from parkingd.core.events.erased import (
     erased_stay,
     erased_tombstone,
 )
-from parkingd.core.events.records import (
-    EFFECT_PLATE,
-)
 
 
 def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
@@ -54,11 +51,11 @@ def erase_requests(table: StayTable, keys: Collection[str]) -> None:
     """Replace the plates of these erased keys in the remembered request effects."""
     if not keys:
         return
-    plates = erased_among({effect[EFFECT_PLATE] for effect in table.requests.values()}, keys)
+    plates = erased_among({effect.plate for effect in table.requests.values()}, keys)
     if not plates:
         return
     for request, effect in table.requests.items():
-        if effect[EFFECT_PLATE] not in plates:
+        if effect.plate not in plates:
             continue
         erased = erased_effect(effect, table.erased)
         if erased != effect:

@@ -15,16 +15,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.stays import VERB_ENTER, VERB_EXIT, VERB_IMPORT, VERB_TRACK, Stays
-from parkingd.core.events.records import (
-    CAUSES,
-    EFFECT_PLATE,
-    EFFECT_TIME,
-    EFFECT_VERB,
-    TIME,
-    RequestEffect,
-    is_of_removal,
-    tombstone_time,
-)
+from parkingd.core.events.records import RequestEffect, Tombstone, is_of_removal, tombstone_time
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, ReplicaId
 
@@ -45,24 +36,24 @@ def late_matches(stays: Stays, unmatched: Iterable[RequestEffect]) -> set[Reques
     """Those of these unmatched exits that have a stay after all. If any of their plates has had a
     stay, this scans the remembered requests once."""
     effects = list(unmatched)
-    spans = {plate: list(_spans(stays, plate)) for plate in {it[EFFECT_PLATE] for it in effects}}
+    spans = {plate: list(_spans(stays, plate)) for plate in {it.plate for it in effects}}
     exits = _exits_of(stays, [plate for plate in spans if spans[plate]])
     with_stay = {
         plate: _with_stay(sorted(exits[plate], key=_time), spans[plate]) for plate in exits
     }
-    return {it for it in effects if _is_among(_exit_of(it), with_stay.get(it[EFFECT_PLATE], []))}
+    return {it for it in effects if _is_among(_exit_of(it), with_stay.get(it.plate, []))}
 
 
 def _spans(stays: Stays, plate: str) -> Iterator[tuple[HybridTime, HybridTime]]:
     """When each known stay of this plate began, and when an event first named it as ended."""
     for stay in stays.open_after(stays.stays_of(plate), 0):
-        yield stay[TIME], HYBRID_MAX
+        yield stay.time, HYBRID_MAX
     latest_first = sorted(stays.tombstones_of(plate), key=tombstone_time, reverse=True)
-    ends = {request: tombstone_time(it) for it in latest_first for request in it[CAUSES]}
+    ends = {request: tombstone_time(it) for it in latest_first for request in it.causes}
     for request, end in ends.items():
         effect = stays.request_effect(request)
-        if effect is not None and effect[EFFECT_VERB] in (VERB_TRACK, VERB_ENTER, VERB_IMPORT):
-            yield effect[EFFECT_TIME], end
+        if effect is not None and effect.verb in (VERB_TRACK, VERB_ENTER, VERB_IMPORT):
+            yield effect.time, end
 
 
 def _exits_of(stays: Stays, plates: list[str]) -> dict[str, set[_Exit]]:
@@ -72,12 +63,11 @@ def _exits_of(stays: Stays, plates: list[str]) -> dict[str, set[_Exit]]:
     for plate in plates:
         for tombstone in stays.tombstones_of(plate):
             if not is_of_removal(tombstone):
-                _, origin, time, _, gate, _, _, _, since_ms = tombstone
-                exits[plate].add(_Exit(time, origin, gate, since_ms))
+                exits[plate].add(_exit_of(tombstone))
     if exits:
         for effect in stays.requests.values():
-            if effect[EFFECT_VERB] == VERB_EXIT and effect[EFFECT_PLATE] in exits:
-                exits[effect[EFFECT_PLATE]].add(_exit_of(effect))
+            if effect.verb == VERB_EXIT and effect.plate in exits:
+                exits[effect.plate].add(_exit_of(effect))
     return exits
 
 
@@ -102,9 +92,8 @@ def _is_among(exit_: _Exit, exits: list[_Exit]) -> bool:
     )
 
 
-def _exit_of(effect: RequestEffect) -> _Exit:
-    time, _, _, origin, _, gate, _, since_ms = effect
-    return _Exit(time, origin, gate, since_ms)
+def _exit_of(trace: Tombstone | RequestEffect) -> _Exit:
+    return _Exit(trace.time, trace.origin, trace.gate, trace.since)
 
 
 def _time(exit_: _Exit) -> HybridTime:

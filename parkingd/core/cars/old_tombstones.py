@@ -11,17 +11,7 @@ from bisect import bisect_left
 
 from parkingd.core.cars.stay_table import find_by_dot
 from parkingd.core.cars.stays import Stays, is_corrected, stay_rank
-from parkingd.core.events.records import (
-    CAUSES,
-    ORIGIN,
-    PLATE,
-    SEQ,
-    TIME,
-    Tombstone,
-    is_of_removal,
-    stay_cause,
-    tombstone_time,
-)
+from parkingd.core.events.records import Tombstone, is_of_removal, stay_cause, tombstone_time
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 
 
@@ -75,14 +65,14 @@ def hidden_by(stays: Stays, tombstone: Tombstone) -> dict[str, list[Dot]]:
     """The dots of the stays that this tombstone hides, by plate. The result includes
     the stays that would represent the same car if the hidden ones were removed."""
     hidden: dict[str, dict[Dot, None]] = {}
-    for stay in stays.stays_of(tombstone[PLATE]):
-        if stay[TIME] <= tombstone[TIME]:
+    for stay in stays.stays_of(tombstone.plate):
+        if stay.time <= tombstone.time:
             for peer in stays.stays_of_cause(stay_cause(stay)):
                 is_twin = stays.have_same_plate(peer, stay) and not is_corrected(peer)
                 if is_twin or stay_rank(peer) <= stay_rank(stay):
-                    hidden.setdefault(peer[PLATE], {})[peer[ORIGIN], peer[SEQ]] = None
-    for cause in tombstone[CAUSES]:
+                    hidden.setdefault(peer.plate, {})[peer.origin, peer.seq] = None
+    for cause in tombstone.causes:
         for stay in stays.stays_of_cause(cause):
             if not is_of_removal(tombstone) or not is_corrected(stay):
-                hidden.setdefault(stay[PLATE], {})[stay[ORIGIN], stay[SEQ]] = None
+                hidden.setdefault(stay.plate, {})[stay.origin, stay.seq] = None
     return {plate: list(dots) for plate, dots in hidden.items()}

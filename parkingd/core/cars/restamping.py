@@ -9,16 +9,7 @@ from __future__ import annotations
 
 from parkingd.core.cars.stay_table import StayTable
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_REDATED, MATCHED_NONE, Enter, Exit
-from parkingd.core.events.records import (
-    CAUSES,
-    PLATE,
-    SINCE,
-    Stay,
-    Tombstone,
-    dot_of,
-    stay_cause,
-    time_of,
-)
+from parkingd.core.events.records import Stay, Tombstone, dot_of, stay_cause
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, dot_cause
 
@@ -26,25 +17,24 @@ from parkingd.core.time.ids import HybridTime, dot_cause
 def restamped_exit(tombstone: Tombstone, moved_ms: int = 0) -> Exit:
     """The body of the event that restamps this exit. ``moved_ms`` is added to the recorded
     beginning of the stay that the exit ended."""
-    _, _, _, plate, gate, request, causes, matched, since = tombstone
-    dot = dot_of(tombstone)
-    if request is None and matched == MATCHED_NONE:
+    dot, request, since = dot_of(tombstone), tombstone.request, tombstone.since
+    if request is None and tombstone.matched == MATCHED_NONE:
         request = dot_cause(dot)  # Under this id the exit is listed as unmatched.
     if since is not None:
         since = max(0, since + moved_ms)
-    return Exit(plate, gate, request, (dot,), causes, matched, since, None, FLAG_REDATED)
+    plate, gate, causes = tombstone.plate, tombstone.gate, tombstone.causes
+    return Exit(plate, gate, request, (dot,), causes, tombstone.matched, since, None, FLAG_REDATED)
 
 
 def restamped_entry(stay: Stay, moved_ms: int = 0) -> Enter:
     """The body of the event that restamps this entry. ``moved_ms`` is added to the stay's explicit
     ``since``, unless the stay was imported: then that time came from the file."""
-    _, _, _, plate, gate, _, extra = stay
-    raw, since, flags, *later = extra or (None, None, 0)
+    raw, since, flags, later = stay.extra
     if since is not None and not flags & FLAG_IMPORTED:
         since = max(0, since + moved_ms)
     covers = (dot_of(stay),)
     flags |= FLAG_REDATED
-    return Enter(plate, gate, stay_cause(stay), covers, raw, since, flags, tuple(later))
+    return Enter(stay.plate, stay.gate, stay_cause(stay), covers, raw, since, flags, later)
 
 
 def next_visit(stays: StayTable, tombstone: Tombstone, latest: HybridTime) -> HybridTime | None:
@@ -56,8 +46,8 @@ def next_visit(stays: StayTable, tombstone: Tombstone, latest: HybridTime) -> Hy
       - The entry is later than the start of the stay that the exit ended.
       - The entry is not in the future, that is, not after ``latest``.
     """
-    began = from_ms(tombstone[SINCE] or 0)
+    began = from_ms(tombstone.since or 0)
     earliest = began if began <= latest else 0
-    known = stays.stays_of(tombstone[PLATE])
-    times = (time_of(stay) for stay in known if stay_cause(stay) not in tombstone[CAUSES])
+    known = stays.stays_of(tombstone.plate)
+    times = (stay.time for stay in known if stay_cause(stay) not in tombstone.causes)
     return max((time for time in times if earliest < time <= latest), default=None)

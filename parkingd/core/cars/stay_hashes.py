@@ -13,7 +13,7 @@ from hashlib import blake2b
 from typing import Final
 
 from parkingd.core.events.canonical import encode_stay_extra
-from parkingd.core.events.records import FLAGS_ONLY_EXTRAS, Stay
+from parkingd.core.events.records import SHARED_EXTRAS, Stay
 
 SUM_MODULUS: Final = 1 << 128
 
@@ -22,7 +22,7 @@ _new_hash: Final = blake2b(digest_size=16).copy
 """Creates an empty hash object. Copying a hash object takes two thirds as long as creating one with
 these parameters."""
 
-_ENCODED_EXTRAS: Final = {it: encode_stay_extra(it) for it in (None, *FLAGS_ONLY_EXTRAS)}
+_ENCODED_EXTRAS: Final = {it: encode_stay_extra(it) for it in SHARED_EXTRAS}
 """The encodings of the extras that most stays have, computed in advance."""
 
 
@@ -45,11 +45,13 @@ class StaySums:
 
     def _update(self, stays: Iterable[Stay], sign: int) -> None:
         identities = details = 0
-        for seq, origin, time, plate, gate, cause, extra in stays:
+        for stay in stays:
             hashed = _new_hash()
-            hashed.update(_pack_identity(origin, seq, time, gate) + plate.encode())
+            identity = _pack_identity(stay.origin, stay.seq, stay.time, stay.gate)
+            hashed.update(identity + stay.plate.encode())
             identities += int.from_bytes(hashed.digest())
-            hashed.update((_ENCODED_EXTRAS.get(extra) or encode_stay_extra(extra)) + (cause or b""))
+            extra = _ENCODED_EXTRAS.get(stay.extra) or encode_stay_extra(stay.extra)
+            hashed.update(extra + (stay.cause or b""))
             details += int.from_bytes(hashed.digest())
         self.identities = (self.identities + sign * identities) % SUM_MODULUS
         self.details = (self.details + sign * details) % SUM_MODULUS

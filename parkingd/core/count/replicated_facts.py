@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from parkingd.core.cars.stays import Stays, stay_since_ms
-from parkingd.core.events.records import NOTE_PREFIX, SINCE, TIME, Stay, Tombstone, time_of
+from parkingd.core.events.records import NOTE_PREFIX, Stay, Tombstone, time_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime
 
@@ -50,7 +50,7 @@ def earlier_tombstones(stays: Stays, plate: str, latest: HybridTime) -> list[Tom
     """The tombstones of this plate that a new exit may leave in place, the oldest first. A
     tombstone that hides a stay is not among them, because it is removed together with that stay."""
     before = min([latest + 1, *map(time_of, stays.stays_of(plate))])
-    tombstones = (it for it in stays.tombstones_of(plate) if 0 < it[TIME] < before)
+    tombstones = (it for it in stays.tombstones_of(plate) if 0 < it.time < before)
     return sorted(tombstones, key=time_of)
 
 
@@ -61,7 +61,6 @@ def kept_tombstones(earlier: Sequence[Tombstone], count_time: HybridTime) -> set
     subtracting = [
         tombstone
         for tombstone in earlier
-        if (since_ms := tombstone[SINCE]) is None
-        or from_ms(since_ms) <= count_time < tombstone[TIME]
+        if (since_ms := tombstone.since) is None or from_ms(since_ms) <= count_time < tombstone.time
     ]
     return {*earlier[-TOMBSTONES_KEPT:], *subtracting[-TOMBSTONES_KEPT:]}

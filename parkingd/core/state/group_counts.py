@@ -25,7 +25,6 @@ from parkingd.core.cars.rights import rights_of, rights_span
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
 from parkingd.core.count.view import CountView
-from parkingd.core.events.records import GROUP, PLATE, TIME
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import GroupSpaces, LimitRow
 from parkingd.core.lot.metadata import LotMetadata
@@ -197,8 +196,8 @@ class GroupCounts:
 
     def _mark_groups(self, keys: set[str]) -> None:
         for entry in self._plates.entries.values() if keys else ():
-            if group_key(entry[GROUP]) in keys:
-                self._mark_text(without_region(entry[PLATE]))
+            if group_key(entry.group) in keys:
+                self._mark_text(without_region(entry.plate))
 
     def _recount(self, slot: str, now_ms: int) -> None:
         stays, plates = self._stays, self._plates
@@ -208,13 +207,13 @@ class GroupCounts:
         counted = self._view.counted(slot) if stays.slot_key(slot) == slot else ()
         if not counted:
             return
-        plate = stays.stays_of(slot)[-1][PLATE] if slot in stays.erased else slot
+        plate = stays.stays_of(slot)[-1].plate if slot in stays.erased else slot
         self._note_span(*rights_span(plates, plate, now_ms), slot)
         rights = rights_of(plates, plate, now_ms)
         if not rights.permit:
             self._count(slot, rights.group, len(counted))
         if quotas := quotas_of(rights, self._metadata):
-            came, keys = min(stay[TIME] for stay in counted), tuple(it.key for it in quotas)
+            came, keys = min(stay.time for stay in counted), tuple(it.key for it in quotas)
             self._queued[slot] = QueuedCar(came, plate, slot, rights.group, keys)
             self._update_queues(self._queued[slot], keys, is_added=True)
 

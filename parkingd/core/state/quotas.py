@@ -14,10 +14,8 @@ from bisect import bisect_left, insort
 from enum import Enum, auto
 from typing import NamedTuple
 
-from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.cars.rights import Rights
 from parkingd.core.count import sorted_lists
-from parkingd.core.events.records import GROUP
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.plates.normalization import may_be_same_car, without_region
@@ -52,8 +50,8 @@ def quotas_of(rights: Rights, metadata: LotMetadata) -> list[Quota]:
     if rights.entry is None or not rights.has_ticket:
         return quotas
     if permit := rights.permit:
-        quotas.append(Quota(QuotaKey(QuotaKind.PERMIT, permit), terms_of(rights.entry).permit, 1))
-    if metadata.limits and (group := group_key(rights.entry[GROUP])) in metadata.limits:
+        quotas.append(Quota(QuotaKey(QuotaKind.PERMIT, permit), rights.entry.terms.permit, 1))
+    if metadata.limits and (group := group_key(rights.entry.group)) in metadata.limits:
         quotas.append(Quota(QuotaKey(QuotaKind.GROUP, group), *metadata.limits[group]))
     return quotas
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges
-from parkingd.core.events.records import KIND, UnknownRecord, dot_of
+from parkingd.core.events.records import UnknownRecord, dot_of
 from parkingd.core.time.ids import Dot
 
 KIND_OUTSIDE_CHECKSUM_MIN: Final = 64
@@ -41,7 +41,7 @@ class UnknownEvents:
         dot = dot_of(unread)
         self.drop(dot)
         self.events[dot] = unread
-        if unread[KIND] < KIND_OUTSIDE_CHECKSUM_MIN:
+        if unread.kind < KIND_OUTSIDE_CHECKSUM_MIN:
             self._in_checksum += 1
         if save:
             self._unsaved.dropped.pop(dot, None)
@@ -52,7 +52,7 @@ class UnknownEvents:
         unread = self.events.pop(dot, None)
         if unread is None:
             return False
-        if unread[KIND] < KIND_OUTSIDE_CHECKSUM_MIN:
+        if unread.kind < KIND_OUTSIDE_CHECKSUM_MIN:
             self._in_checksum -= 1
         self._unsaved.dropped[dot] = None
         return True

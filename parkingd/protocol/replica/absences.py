@@ -14,7 +14,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from parkingd.core.events.records import CAUSES, PLATE, REQUEST, SINCE, Tombstone, is_of_removal
+from parkingd.core.events.records import Tombstone, is_of_removal
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.protocol.replica.saved_values import META_ABSENCES
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
@@ -38,12 +38,12 @@ def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:
 def is_pinned(tombstone: Tombstone, absent_ms: int) -> bool:
     """Whether this tombstone must be kept until the return of a member that has been
     away since this wall time."""
-    if not tombstone[CAUSES] and tombstone[SINCE] is None and is_unreadable(tombstone[PLATE]):
+    if not tombstone.causes and tombstone.since is None and is_unreadable(tombstone.plate):
         return False  # Such an exit has a key of its own, under which no member has an entry.
-    if not tombstone[
-        CAUSES
-    ]:  # An exit without a stay, or a thinned tombstone, which every disk has.
-        return tombstone[SINCE] is None or tombstone[REQUEST] is not None
+    if (
+        not tombstone.causes
+    ):  # An exit without a stay, or a thinned tombstone, which every disk has.
+        return tombstone.since is None or tombstone.request is not None
     if is_of_removal(tombstone) and not note_of(tombstone):
         return True  # It is no merge, and its stay may have any age.
-    return not is_long_after(tombstone[SINCE], absent_ms)
+    return not is_long_after(tombstone.since, absent_ms)

@@ -26,15 +26,7 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.core.cars.old_tombstones import hidden_by, oldest_tombstones, tombstones_of_origin
-from parkingd.core.events.records import (
-    ORIGIN,
-    PLATE,
-    SEQ,
-    Tombstone,
-    is_of_removal,
-    thinned,
-    tombstone_time,
-)
+from parkingd.core.events.records import Tombstone, is_of_removal, thinned, tombstone_time
 from parkingd.core.lot.horizon import horizon_of
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
@@ -166,8 +158,8 @@ class TombstoneCollector:
                 if tombstone_time(tombstone) <= latest and not is_pinned(tombstone, absent_ms):
                     if not self._hides_nothing(tombstone, before_ms, now):
                         break
-                    stays.drop(tombstone[PLATE], (origin, tombstone[SEQ]))
-                self._pinned[origin] = tombstone[SEQ]
+                    stays.drop(tombstone.plate, (origin, tombstone.seq))
+                self._pinned[origin] = tombstone.seq
                 left -= 1
         return count - stays.tombstone_count
 
@@ -191,9 +183,9 @@ class TombstoneCollector:
         stable = state.roster.causally_stable(state.context.vector, state.metadata.released)
         dropped = 0
         for tombstone in tombstones:
-            is_stable = tombstone[SEQ] <= stable.get(tombstone[ORIGIN], 0)
+            is_stable = tombstone.seq <= stable.get(tombstone.origin, 0)
             if (is_stable or excess > 0) and self._hides_nothing(tombstone, before_ms, now):
-                state.stays.drop(tombstone[PLATE], (tombstone[ORIGIN], tombstone[SEQ]))
+                state.stays.drop(tombstone.plate, (tombstone.origin, tombstone.seq))
                 dropped += 1
         return dropped
 
@@ -220,7 +212,7 @@ class TombstoneCollector:
                 overdue_ms = before_ms - physical_ms(tombstone_time(tombstone))
                 if overdue_ms < 0 or not self._is_thin(tombstone, overdue_ms, now):
                     break
-                self._thinned[origin] = tombstone[SEQ]
+                self._thinned[origin] = tombstone.seq
 
     def _is_due(self, origin: ReplicaId, before_ms: int) -> bool:
         """Whether this origin's oldest tombstone that still has its request ids is old enough to

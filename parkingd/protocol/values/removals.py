@@ -18,15 +18,7 @@ from parkingd.core.cars.unmatched import settling_request
 from parkingd.core.count.replicated_facts import LEFT_EARLIER_NOTE, since_note
 from parkingd.core.events.kinds import WITHDRAWN_ENTRY, WITHDRAWN_EXIT, Removal
 from parkingd.core.events.records import (
-    CAUSES,
-    EFFECT_PLATE,
-    EFFECT_VERB,
-    GATE,
     NOTE_PREFIX,
-    ORIGIN,
-    PLATE,
-    SEQ,
-    SINCE,
     RequestEffect,
     Stay,
     Tombstone,
@@ -92,7 +84,7 @@ def entry_withdrawal(
     stay: Stay, request: bytes, dots: tuple[Dot, ...], causes: tuple[bytes, ...]
 ) -> Removal:
     """A gate takes back an entry that it had reported."""
-    return Removal(stay[PLATE], request, dots, causes, "", WITHDRAWN_ENTRY, stay[GATE])
+    return Removal(stay.plate, request, dots, causes, "", WITHDRAWN_ENTRY, stay.gate)
 
 
 def exit_withdrawal(
@@ -100,14 +92,14 @@ def exit_withdrawal(
 ) -> Removal:
     """A gate takes back an exit that it had reported."""
     return Removal(
-        tombstone[PLATE],
+        tombstone.plate,
         request,
         dots,
         causes,
         "",
         WITHDRAWN_EXIT,
-        tombstone[GATE],
-        tombstone[SINCE],
+        tombstone.gate,
+        tombstone.since,
     )
 
 
@@ -177,20 +169,20 @@ def successor_note(successor: bytes) -> bytes:
 def note_of(tombstone: Tombstone) -> bytes | None:
     """The last of this removal's ``causes`` if that is a note (encoded information) and not a
     request id; else None. A removal that merges stays has its `successor_note` there."""
-    last = tombstone[CAUSES][-1]
+    last = tombstone.causes[-1]
     return last if last.startswith(NOTE_PREFIX) else None
 
 
 def replacing_entry(tombstone: Tombstone) -> Dot:
     """The dot of the event just before the `merge` removal that left this tombstone. If a new entry
     has replaced the merged stays, the result is the dot of that entry."""
-    return tombstone[ORIGIN], tombstone[SEQ] - 1
+    return tombstone.origin, tombstone.seq - 1
 
 
 def is_exit_recorded_again(tombstone: Tombstone, reading: RequestEffect) -> bool:
     """Whether the exit of ``tombstone`` was recorded again because of this second camera reading.
     If so, the exit is the event just after the reading's `remembered_id`."""
-    return effect_dot(reading) == (tombstone[ORIGIN], tombstone[SEQ] - 1)
+    return effect_dot(reading) == (tombstone.origin, tombstone.seq - 1)
 
 
 def correcting_reading(stays: Stays, plate: str, correction: Dot) -> bytes | None:
@@ -200,14 +192,14 @@ def correcting_reading(stays: Stays, plate: str, correction: Dot) -> bytes | Non
     for tombstone in stays.tombstones_of(plate):
         if dot_of(tombstone) != (origin, seq - 1):
             continue
-        for request in tombstone[CAUSES]:
+        for request in tombstone.causes:
             effect = stays.requests.get(request)
-            if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
+            if effect is not None and effect.verb == VERB_REREAD:
                 return request
     return None
 
 
 def revision_of(effect: RequestEffect) -> int | None:
     """The revision in the effect of a `remembered_revision`."""
-    text = effect[EFFECT_PLATE]
+    text = effect.plate
     return int(text) if text.isdecimal() else None

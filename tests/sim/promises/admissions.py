@@ -19,7 +19,6 @@ from parkingd.core.events.kinds import (
     Exit,
     Removal,
 )
-from parkingd.core.events.records import ORIGIN, SEQ
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.effects import Send
@@ -137,7 +136,7 @@ class AdmissionChecker:
         causes = {
             getattr(checkers.history.events[dot].body, "cause", None)
             for stay in machine.node.state.stays.visible(plate)
-            if checkers.minted_ms.get(dot := (stay[ORIGIN], stay[SEQ])) != self._cluster.time_ms
+            if checkers.minted_ms.get(dot := (stay.origin, stay.seq)) != self._cluster.time_ms
         }
         if causes == {request}:
             what = f"{machine.name} denies a retry for {plate} because of that request's own stay"

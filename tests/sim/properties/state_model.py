@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 
 from parkingd.core.cars.stay_hashes import StaySums
 from parkingd.core.events.kinds import Event
-from parkingd.core.events.records import ORIGIN, PLATE, SEQ, TIME
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Dot
 from tests.sim.properties.specification import cars_inside
@@ -22,7 +21,7 @@ CAUSES = (b"1" * 16, b"2" * 16, None, None, None)
 def view(state: LotState) -> dict[str, set[Dot]]:
     shown: dict[str, set[Dot]] = {}
     for stay in state.stays.all_visible():
-        shown.setdefault(stay[PLATE], set()).add((stay[ORIGIN], stay[SEQ]))
+        shown.setdefault(stay.plate, set()).add((stay.origin, stay.seq))
     return shown
 
 
@@ -33,7 +32,7 @@ def assert_shows(state: LotState, events: list[Event]) -> None:
     assert view(state) == expected
     for plate in PLATES:
         shown = stays.visible(plate)
-        assert {(stay[ORIGIN], stay[SEQ]) for stay in shown} == expected.get(plate, set())
+        assert {(stay.origin, stay.seq) for stay in shown} == expected.get(plate, set())
     assert set(stays.conflicts) == {plate for plate, shown in expected.items() if len(shown) > 1}
     visible = list(stays.all_visible())
     assert stays.visible_count == len(visible)
@@ -75,7 +74,7 @@ def may_correct(members: list[Site], site: Site, old: str, new: str) -> bool:
         return False
     collected = (tombstone for member in members for tombstone in member.collected)
     return not any(
-        tombstone[PLATE] == new and tombstone[TIME] >= visible[0][TIME] for tombstone in collected
+        tombstone.plate == new and tombstone.time >= visible[0].time for tombstone in collected
     )
 
 

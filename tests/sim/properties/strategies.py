@@ -10,7 +10,16 @@ import msgpack
 from hypothesis import strategies as st
 
 from parkingd.core.events import kinds as ev
-from parkingd.core.events.records import Record, RequestEffect
+from parkingd.core.events.records import (
+    NO_EXTRA,
+    Listed,
+    Record,
+    RequestEffect,
+    Stay,
+    StayExtra,
+    Tombstone,
+    UnknownRecord,
+)
 from parkingd.core.events.terms import NO_TERMS, Booking, Terms
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
@@ -233,21 +242,10 @@ def unknown_events(draw: st.DrawFn) -> ev.Event:
     return ev.Event(draw(replicas), draw(seqs), time, ev.Unknown(kind, packed))
 
 
-stays = st.tuples(
-    seqs,
-    replicas,
-    times,
-    plates,
-    gates,
-    requests,
-    st.none()
-    | st.builds(
-        lambda known, later: (*known, *later),
-        st.tuples(raws, optional_walls, flags),
-        later_fields,
-    ),
-)
-tombstones = st.tuples(
+extras = st.just(NO_EXTRA) | st.builds(StayExtra, raws, optional_walls, flags, later_fields)
+stays = st.builds(Stay, seqs, replicas, times, plates, gates, requests, extras)
+tombstones = st.builds(
+    Tombstone,
     seqs,
     replicas,
     times,
@@ -258,8 +256,11 @@ tombstones = st.tuples(
     st.integers(0, 2),
     optional_walls,
 )
-unread = st.tuples(seqs, replicas, st.integers(1, KIND_MAX), st.binary(min_size=1, max_size=40))
-listed = st.tuples(
+unread = st.builds(
+    UnknownRecord, seqs, replicas, st.integers(1, KIND_MAX), st.binary(min_size=1, max_size=40)
+)
+listed = st.builds(
+    Listed,
     seqs,
     replicas,
     times,
@@ -267,11 +268,20 @@ listed = st.tuples(
     st.integers(ev.ACCESS_ALLOWED, ev.ACCESS_DENIED),
     optional_walls,
     st.text(max_size=GROUP_LENGTH_MAX),
-    st.tuples(texts, terms),
+    texts,
+    terms,
 )
 records: st.SearchStrategy[Record] = stays | tombstones | unread | listed
-effects: st.SearchStrategy[RequestEffect] = st.tuples(
-    times, st.integers(0, 15), plates, replicas, seqs, gates, st.integers(0, 2), optional_walls
+effects: st.SearchStrategy[RequestEffect] = st.builds(
+    RequestEffect,
+    times,
+    st.integers(0, 15),
+    plates,
+    replicas,
+    seqs,
+    gates,
+    st.integers(0, 2),
+    optional_walls,
 )
 
 packed = st.binary(min_size=1, max_size=40)

@@ -12,13 +12,12 @@ from hypothesis import strategies as st
 
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import (
-    LISTED_FIELDS,
-    ORIGIN,
-    STAY_FIELDS,
-    TOMBSTONE_FIELDS,
-    UNREAD_FIELDS,
+    Listed,
     Record,
     RequestEffect,
+    Stay,
+    Tombstone,
+    UnknownRecord,
 )
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import from_ms
@@ -184,28 +183,29 @@ def test_an_event_that_is_too_long_is_refused() -> None:
 
 @given(records)
 def test_a_record_round_trips(record: Record) -> None:
-    assert codec.unpack_record_untrusted(pack_record(record)) == record
+    again = codec.unpack_record_untrusted(pack_record(record))
+    assert (type(again), again) == (type(record), record)
 
 
 @given(st.lists(records, max_size=6))
 def test_records_round_trip_with_the_stays_first(held: list[Record]) -> None:
-    order = (STAY_FIELDS, TOMBSTONE_FIELDS, UNREAD_FIELDS, LISTED_FIELDS)
-    stays_first = sorted(held, key=lambda record: order.index(len(record)))
+    order = (Stay, Tombstone, UnknownRecord, Listed)
+    stays_first = sorted(held, key=lambda record: order.index(type(record)))
     assert codec.unpack_records_untrusted(codec.pack_records(held)) == stays_first
     rows = [pack_record(record) for record in held]
     assert codec.unpack_rows_untrusted(rows) == stays_first
 
 
 @given(st.lists(stays, min_size=1, max_size=6))
-def test_unpacked_records_are_exact_tuples_that_share_their_origins(held: list[Record]) -> None:
+def test_unpacked_stays_share_their_origins(held: list[Record]) -> None:
     again = codec.unpack_records_untrusted(codec.pack_records([*held, *held]))
-    assert all(type(record) is tuple and len(record) == STAY_FIELDS for record in again)
-    assert len({id(record[ORIGIN]) for record in again}) == len({record[ORIGIN] for record in held})
+    assert all(isinstance(record, Stay) for record in again)
+    assert len({id(record.origin) for record in again}) == len({record.origin for record in held})
 
 
 def test_more_rows_than_a_chunk_may_hold_are_read_from_the_disk() -> None:
     held: list[Record] = [
-        (seq, 5, from_ms(seq), f"A{seq}", 1, None, None) for seq in range(1, CHUNK_RECORDS_MAX + 8)
+        Stay(seq, 5, from_ms(seq), f"A{seq}", 1, None) for seq in range(1, CHUNK_RECORDS_MAX + 8)
     ]
     assert codec.unpack_rows_untrusted([pack_record(stay) for stay in held]) == held
     with pytest.raises(WireError):
@@ -288,9 +288,9 @@ def test_damaged_bytes_are_refused_or_decode_to_a_valid_value(
 
 WRONG = (None, True, 1.5, -1, 2**64 - 1, "ab\n", b"x", (1, 2), {"a": 1})
 STILL_RIGHT = {
-    *((count, 1, 2**64 - 1) for count in (STAY_FIELDS, TOMBSTONE_FIELDS)),
-    *((STAY_FIELDS, place, None) for place in (5, 6)),
-    *((TOMBSTONE_FIELDS, place, None) for place in (5, 8)),
+    *((kind, "origin", 2**64 - 1) for kind in (Stay, Tombstone)),
+    *((Stay, field, None) for field in ("cause", "extra")),
+    *((Tombstone, field, None) for field in ("request", "since")),
 }
 
 
@@ -300,10 +300,11 @@ STILL_RIGHT = {
 def test_a_record_with_a_wrong_field_is_refused(
     wrong: object, stay: Record, tombstone: Record
 ) -> None:
-    for tag, record in enumerate((stay, tombstone)):
-        for place in range(len(record)):
-            row = msgpack.packb((tag, *record[:place], wrong, *record[place + 1 :]))
-            if isinstance(wrong, int | None) and (len(record), place, wrong) in STILL_RIGHT:
+    for record in (stay, tombstone):
+        tag, *array = msgpack.unpackb(pack_record(record))
+        for place, field in enumerate(record._fields):
+            row = msgpack.packb((tag, *array[:place], wrong, *array[place + 1 :]))
+            if isinstance(wrong, int | None) and (type(record), field, wrong) in STILL_RIGHT:
                 codec.unpack_record_untrusted(row)
                 continue
             with pytest.raises(WireError):

@@ -79,7 +79,7 @@ def test_the_view_equals_a_new_one_and_that_of_another_order(seed, monkeypatch):
         cars, counted, unexplained = result(state, state.count)
         assert (cars, counted, unexplained) == result(state, new)
         assert cars is None or cars >= 0
-        staff = sum(bool(state.rights_of(stay[3], now_ms).in_effect) for stay in counted)
+        staff = sum(bool(state.rights_of(stay.plate, now_ms).in_effect) for stay in counted)
         assert state.group_spaces(now_ms).inside.get("staff", 0) == staff
     stage.heal()
     stage.pass_ms(30_000)

@@ -14,6 +14,7 @@ import msgpack
 import pytest
 
 from parkingd.core.events import kinds as ev
+from parkingd.core.events.records import Listed, UnknownRecord
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
@@ -41,10 +42,12 @@ GOLDEN = ROOT / "tests/support/golden" / "wire-1.txt"
 
 
 UNKNOWN = ev.Unknown(255, bytes.fromhex("93ccffcf01a0c4506c000005a56c61746572"))
-UNREAD = (7, OTHER, *UNKNOWN)
+UNREAD = UnknownRecord(7, OTHER, *UNKNOWN)
 """An event of a later version, as received and as stored."""
-LISTED = (9, OTHER, TIME, "MÜKR1", ev.ACCESS_DENIED, WALL_MS, "staff", ("left in May", NO_TERMS))
-PERMIT = (10, OTHER, TIME, "AB12", ev.ACCESS_ALLOWED, None, "season", ("", TERMS))
+LISTED = Listed(
+    9, OTHER, TIME, "MÜKR1", ev.ACCESS_DENIED, WALL_MS, "staff", "left in May", NO_TERMS
+)
+PERMIT = Listed(10, OTHER, TIME, "AB12", ev.ACCESS_ALLOWED, None, "season", "", TERMS)
 
 
 def golden_lines() -> dict[str, bytes]:

@@ -20,7 +20,7 @@ from parkingd.core.events.kinds import (
     Removal,
     Setting,
 )
-from parkingd.core.events.records import DETAILS, GROUP, PLATE, TERMS, TIME, dot_of
+from parkingd.core.events.records import dot_of
 from parkingd.core.events.terms import NO_TERMS, Terms, group_key
 from parkingd.core.lot.groups import group_register, group_value, limit_register
 from parkingd.core.plates.normalization import REGION_MARK
@@ -35,25 +35,25 @@ GROUPS = ("staff", "Staff", "season", "")
 def recount(state: LotState, now_ms: int) -> Counter[str]:
     found: Counter[str] = Counter()
     permits: set[str] = set()
-    for stay in sorted(state.stays.all_visible(), key=lambda it: it[TIME]):
-        plate = state.stays.stays_of(stay[PLATE])[-1][PLATE]
+    for stay in sorted(state.stays.all_visible(), key=lambda it: it.time):
+        plate = state.stays.stays_of(stay.plate)[-1].plate
         entry = state.rights_of(plate, now_ms).in_effect
-        if entry is None or (permit := entry[DETAILS][TERMS].permit.lower()) in permits:
+        if entry is None or (permit := entry.terms.permit.lower()) in permits:
             continue
         permits |= {permit} - {""}
-        if entry[GROUP]:
-            found[group_key(entry[GROUP])] += 1
+        if entry.group:
+            found[group_key(entry.group)] += 1
     return found
 
 
 def recount_places(state: LotState, now_ms: int) -> Counter[str]:
     """Each permit takes one place, and so does each plate without a permit."""
     groups: dict[str, str] = {}
-    for stay in sorted(state.stays.all_visible(), key=lambda it: it[TIME]):
-        rights = state.rights_of(state.stays.stays_of(stay[PLATE])[-1][PLATE], now_ms)
+    for stay in sorted(state.stays.all_visible(), key=lambda it: it.time):
+        rights = state.rights_of(state.stays.stays_of(stay.plate)[-1].plate, now_ms)
         if rights.entry and rights.has_ticket:
-            user = rights.permit or state.stays.slot_key(stay[PLATE])
-            groups.setdefault(user, group_key(rights.entry[GROUP]))
+            user = rights.permit or state.stays.slot_key(stay.plate)
+            groups.setdefault(user, group_key(rights.entry.group))
     return Counter(groups.values())
 
 
@@ -88,7 +88,7 @@ def test_the_counts_equal_a_recount(first_seed: int) -> None:
             event = Event(1, seq, (seq + rng.randrange(9)) * 128 + seq, a_change(state, rng))
             event = erased_event(event, state.stays.erased)
             stay = stay_of(event)
-            if stay is not None and event.body == Enter(stay[PLATE], 1, event.body.cause):
+            if stay is not None and event.body == Enter(stay.plate, 1, event.body.cause):
                 state.enter_many([stay])
             else:
                 state.apply(event)

@@ -127,7 +127,8 @@ def test_a_record_with_an_extra_field_is_read(record: Any) -> None:
 
 def test_a_later_field_of_a_car_is_kept() -> None:
     row = longer(pack_record(STAY), 7)
-    assert codec.unpack_record_untrusted(row) == (*STAY[:6], (*STAY[6], ("a field", 7)))
+    extra = STAY.extra._replace(later=(("a field", 7),))
+    assert codec.unpack_record_untrusted(row) == STAY._replace(extra=extra)
     assert pack_record(codec.unpack_record_untrusted(row)) == row
 
 

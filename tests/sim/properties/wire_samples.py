@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from parkingd.core.events import kinds as ev
+from parkingd.core.events.records import RequestEffect, Stay, StayExtra, Tombstone
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.hybrid import from_ms
@@ -266,10 +267,10 @@ LATER_BODIES: dict[str, ev.Body] = {
     "event/Setting/secret": ev.Setting("pABCDEFGHIJKLM", 1, None, by="anna", secret="a hash"),
 }
 """Events with fields that were added later, which those of `BODIES` lack."""
-STAY = (4, REPLICA, TIME, "MÜKR1", 3, CAUSE, ("mü-kr 1", WALL_MS, ev.FLAG_ADMITTED))
-PLAIN_STAY = (5, OTHER, TIME + 9, "AB12", 1, None, None)
-TOMBSTONE = (6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
-EFFECT = (TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
+STAY = Stay(4, REPLICA, TIME, "MÜKR1", 3, CAUSE, StayExtra("mü-kr 1", WALL_MS, ev.FLAG_ADMITTED))
+PLAIN_STAY = Stay(5, OTHER, TIME + 9, "AB12", 1, None)
+TOMBSTONE = Tombstone(6, REPLICA, TIME + 5, "MÜKR1", 2, CAUSE, (CAUSE,), ev.MATCHED_EXACT, WALL_MS)
+EFFECT = RequestEffect(TIME, 1, "MÜKR1", REPLICA, 4, 3, ev.MATCHED_NONE, None)
 
 
 def frame_of(message: msg.Message) -> bytes:

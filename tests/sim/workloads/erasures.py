@@ -16,7 +16,7 @@ from parkingd.core.events.erased import (
     erased_record,
     is_entry_erased,
 )
-from parkingd.core.events.records import LISTED_FIELDS
+from parkingd.core.events.records import Listed
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.commands import ForgetPlate
@@ -99,7 +99,7 @@ class Erasures:
             for record in state.records()
             if (
                 is_entry_erased(record, erased)
-                if len(record) == LISTED_FIELDS
+                if isinstance(record, Listed)
                 else erased_record(record, erased) is not record
             )
         ]

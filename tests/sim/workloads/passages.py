@@ -16,7 +16,6 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, Final
 
 from parkingd.carpark.readings.car_events.legs import is_withdrawn, next_leg_id
-from parkingd.core.events.records import CAUSE, PLATE
 from parkingd.protocol.api.commands import AskToEnter, BackOut, Command, RecordExit, Track
 from parkingd.protocol.api.outcomes import Decision, Failure
 from parkingd.protocol.wire.messages import Passage
@@ -189,12 +188,12 @@ class Passages:
             inside = [
                 stay for plate in sorted(set(crossing.plates)) for stay in stays.visible(plate)
             ]
-            text = f"{name} shows {[stay[PLATE] for stay in inside]} of one passage"
+            text = f"{name} shows {[stay.plate for stay in inside]} of one passage"
             if any(is_withdrawn(stays, stay) for stay in inside):
                 raise Violation("P15", f"{text}, which is withdrawn", crossing.plates[0])
             if crossing.id and len(inside) > 1:
                 # A node may have taken a message for a second reading of another record.
-                is_own = {stay[CAUSE] for stay in inside} <= _leg_ids(crossing.id)
+                is_own = {stay.cause for stay in inside} <= _leg_ids(crossing.id)
                 with self._workload.cluster.checkers.excuses.under(
                     None if is_own else Excuse.READ_APART
                 ):
@@ -208,7 +207,7 @@ def _leg_ids(first: bytes) -> set[bytes]:
 
 def _shown(node: Node, crossing: Crossing) -> list[str]:
     return [
-        stay[PLATE]
+        stay.plate
         for plate in sorted(set(crossing.plates))
         for stay in node.state.stays.visible(plate)
     ]

@@ -11,10 +11,9 @@ from itertools import cycle
 from random import Random
 from typing import Any, Final, NamedTuple
 
-import msgpack
-
 from parkingd.client.control.client import ControlClient, Trouble
-from parkingd.core.events.records import PLATE, TOMBSTONE_FIELDS
+from parkingd.core.events.records import Tombstone
+from parkingd.protocol.wire.codec import unpack_rows_untrusted
 from tests import ROOT
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
@@ -47,7 +46,7 @@ class Stored(NamedTuple):
     """Without the free pages of the database, and without its write-ahead log."""
     car_lines: int
     oldest_line_ms: int
-    tombstones: dict[str, list[Any]]
+    tombstones: dict[str, Tombstone]
     """Plate -> one of its tombstones. Concurrent exits leave two."""
     requests: int
     oldest_quarter: int
@@ -168,10 +167,9 @@ class Site:
                 " (SELECT min(quarter) FROM gate_count)"
                 " FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
             ).fetchone()
-            rows = [
-                msgpack.unpackb(it)[1:] for (it,) in database.execute("SELECT packed FROM record")
-            ]
-            tombstones = {row[PLATE]: row for row in rows if len(row) == TOMBSTONE_FIELDS}
+            rows = [packed for (packed,) in database.execute("SELECT packed FROM record")]
+        records = unpack_rows_untrusted(rows)
+        tombstones = {it.plate: it for it in records if isinstance(it, Tombstone)}
         path.unlink()
         file_bytes = sum(it.stat().st_size for it in files)
         return Stored(file_bytes, *numbers[:3], tombstones, *numbers[3:])

@@ -12,7 +12,7 @@ import pytest
 from parkingd.core.cars.old_tombstones import hidden_by
 from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
 from parkingd.core.events.kinds import MATCHED_EXACT, Enter, Event, Exit, Removal
-from parkingd.core.events.records import Record
+from parkingd.core.events.records import Record, RequestEffect
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
@@ -188,9 +188,9 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
     stays = Stays()
     ids = [number.to_bytes(16, "big") for number in range(2 * FORGOTTEN_MAX + 2)]
     for time, request in enumerate(ids):
-        stays.remember(request, (time, VERB_EXIT, "KA1", 1, time + 1, 1, 0, None))
+        stays.remember(request, RequestEffect(time, VERB_EXIT, "KA1", 1, time + 1))
     ahead = b"ahead".ljust(16)
-    stays.requests = {ahead: (10**9, VERB_EXIT, "KA1", 1, 1, 1, 0, None)} | stays.requests
+    stays.requests = {ahead: RequestEffect(10**9, VERB_EXIT, "KA1", 1, 1)} | stays.requests
     last = len(ids) - 1
     stays.forget_requests(last, latest=last)
     assert len(stays.requests) == len(ids) + 2 - FORGOTTEN_MAX
@@ -203,7 +203,7 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
 def test_requests_expire_at_least_as_fast_as_they_arrive() -> None:
     stays = Stays()
     for time in range(3 * FORGOTTEN_MAX):
-        stays.remember(time.to_bytes(16, "big"), (time, VERB_EXIT, "KA1", 1, time + 1, 1, 0, None))
+        stays.remember(time.to_bytes(16, "big"), RequestEffect(time, VERB_EXIT, "KA1", 1, time + 1))
     stays.forget_requests(10**9, arrived=FORGOTTEN_MAX)
     assert len(stays.requests) == FORGOTTEN_MAX
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from parkingd.core.events.kinds import Removal
-from parkingd.core.events.records import EFFECT_ORIGIN, EFFECT_SEQ, TIME
 from parkingd.core.time.causal import CausalContext
 from tests.support.sites import Site, dot, dots, sites
 
@@ -96,7 +95,7 @@ def test_the_highest_hybrid_time_travels_with_the_snapshot() -> None:
     c = empty(a, 3)
     frozen = a.snapshot()
     assert frozen.hybrid_high >= zero.time
-    assert all(record[TIME] < zero.time for record in frozen.records), "no record has that time"
+    assert all(record.time < zero.time for record in frozen.records), "no record has that time"
     c.join_snapshot(frozen)
     one = c.enter()
     b.take(one)
@@ -183,7 +182,7 @@ def test_a_snapshot_includes_the_effects_of_requests() -> None:
     b.join_snapshot(a.snapshot())
     effect = b.state.stays.request_effect(request)
     assert effect is not None
-    assert (effect[EFFECT_ORIGIN], effect[EFFECT_SEQ]) == (leave.origin, leave.seq)
+    assert (effect.origin, effect.seq) == (leave.origin, leave.seq)
 
 
 def test_a_snapshot_brings_the_request_of_a_stay_that_was_covered_early() -> None:

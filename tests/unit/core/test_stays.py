@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 from parkingd.core.events.kinds import Event
-from parkingd.core.events.records import PLATE, SEQ, TIME
+from parkingd.core.events.records import Stay
 from parkingd.core.plates.normalization import unreadable_key
 from tests.support.sites import Site, dot, dots, sites
 
@@ -129,7 +129,7 @@ def test_an_exit_of_an_unknown_car_is_a_tombstone_and_no_error() -> None:
     a, b = sites(2)
     leave = a.exit()
     assert shown_everywhere(a, b) == set()
-    assert [tombstone[SEQ] for tombstone in b.state.stays.tombstones_of("P")] == [leave.seq]
+    assert [tombstone.seq for tombstone in b.state.stays.tombstones_of("P")] == [leave.seq]
 
 
 def test_a_removal_leaves_no_tombstone_and_cannot_hide_an_entry_it_did_not_know() -> None:
@@ -393,7 +393,7 @@ def test_the_cached_oldest_stays_remain_correct_as_cars_enter_and_leave() -> Non
             inside[plate] = a.enter(plate).time
         if step % 97 == 0:
             count = rng.choice((1, 5, 400, 2_000))
-            oldest = [stay[PLATE] for stay in a.state.stays.oldest(count)]
+            oldest = [stay.plate for stay in a.state.stays.oldest(count)]
             assert oldest == sorted(inside, key=inside.__getitem__)[:count]
 
 
@@ -402,8 +402,8 @@ def test_a_backdated_stay_is_among_the_oldest() -> None:
     for number in range(2_000):
         a.enter(f"P{number}")
     (first,) = a.state.stays.oldest(1)
-    a.state.stays.add_stay((9_000, 1, first[TIME] - (1 << 16), "EARLIER", 1, None, None))
-    assert [stay[PLATE] for stay in a.state.stays.oldest(2)] == ["EARLIER", first[PLATE]]
+    a.state.stays.add_stay(Stay(9_000, 1, first.time - (1 << 16), "EARLIER", 1, None))
+    assert [stay.plate for stay in a.state.stays.oldest(2)] == ["EARLIER", first.plate]
 
 
 def test_cars_without_a_readable_plate_are_found_among_all_others() -> None:

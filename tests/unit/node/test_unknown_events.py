@@ -12,7 +12,6 @@ from typing import Any
 import msgpack
 import pytest
 
-from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
     Body,
@@ -22,7 +21,6 @@ from parkingd.core.events.kinds import (
     Removal,
     Unknown,
 )
-from parkingd.core.events.records import EXTRA_FIELDS
 from parkingd.core.events.terms import Terms
 from parkingd.core.state.unknown_events import KIND_OUTSIDE_CHECKSUM_MIN
 from parkingd.core.time.hybrid import HybridClock
@@ -191,9 +189,8 @@ def test_an_unknown_field_of_an_entry_survives_correction_and_snapshot() -> None
     stage.pass_ms(8_000)
     upgrade(c)
     for box in (a, b, c):
-        ((*_, extra),) = box.node.state.stays.visible("KA2")
-        assert extra is not None
-        assert extra[EXTRA_FIELDS:] == later
+        (stay,) = box.node.state.stays.visible("KA2")
+        assert stay.extra.later == later
 
 
 @pytest.mark.parametrize("holder", ["", "Flat 12"])
@@ -215,5 +212,5 @@ def test_a_ticket_keeps_unknown_terms_through_edits_a_move_a_restart_and_a_snaps
     stage.pass_ms(8_000)
     for box in (a, b, c):
         periods = box.node.state.plate_list.of("KA2")
-        assert [terms_of(it).unknown for it in periods] == [terms.unknown] * 2
+        assert [it.terms.unknown for it in periods] == [terms.unknown] * 2
     assert [it["group"] for it in desk.http("list")["items"][0]["later"]] == ["guests"]

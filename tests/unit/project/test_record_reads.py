@@ -1,6 +1,7 @@
-"""The source reads records by named index, and converts hybrid times through `core.time.hybrid`.
+"""The source reads records by field name, and converts hybrid times through `core.time.hybrid`.
 
-A record is a plain tuple, so the check recognises it by its annotation or by its variable's name.
+A record is a named tuple, which also allows indexes and `len`. The check recognises a record by its
+annotation or by its variable's name.
 """
 
 from __future__ import annotations
@@ -18,8 +19,8 @@ from parkingd.core.time import hybrid
 
 PACKAGE = Path(parkingd.__file__).parent
 
-RECORD_NAME = re.compile(r"(^|_)(stay|tombstone|record|effect|extra|dot)$")
-RECORDS_NAME = re.compile(r"(^|_)(stays|tombstones|records|effects|dots)$")
+RECORD_NAME = re.compile(r"(^|_)(stay|tombstone|record|effect)$")
+RECORDS_NAME = re.compile(r"(^|_)(stays|tombstones|records|effects)$")
 RECORD_TYPES = {
     "Stay",
     "Tombstone",
@@ -28,7 +29,6 @@ RECORD_TYPES = {
     "Listed",
     "RequestEffect",
     "StayExtra",
-    "Dot",
 }
 
 OTHER_SHIFTS = {"data_dir.py"}
@@ -40,19 +40,26 @@ def name_of(node: ast.expr) -> str:
 
 
 def is_record(node: ast.expr, annotated: set[str]) -> bool:
-    if isinstance(node, ast.Subscript):
-        is_extra = getattr(records, name_of(node.slice), None) == records.EXTRA
-        return is_extra or bool(RECORDS_NAME.search(name_of(node.value)))
+    if isinstance(node, ast.Subscript) and not isinstance(node.slice, ast.Slice):
+        return bool(RECORDS_NAME.search(name_of(node.value)))
+    if isinstance(node, ast.Attribute) and node.attr == "extra":
+        return True
     return name_of(node) in annotated or bool(RECORD_NAME.search(name_of(node)))
 
 
-def is_number(index: ast.expr | None) -> bool:
-    if isinstance(index, ast.Slice):
-        return is_number(index.lower) or is_number(index.upper)
-    return isinstance(index, ast.Constant) and type(index.value) is int
+def read_by_position(node: ast.AST) -> ast.expr | None:
+    """The value that this node indexes, measures, or unpacks with a blank."""
+    match node:
+        case ast.Subscript(value=value, slice=ast.Constant(value=int()) | ast.Slice()):
+            return value
+        case ast.Call(func=ast.Name(id="len"), args=[value]):
+            return value
+        case ast.Assign(targets=[ast.Tuple() as target], value=value):
+            return value if any(name_of(it) == "_" for it in ast.walk(target)) else None
+    return None
 
 
-def numeric_reads(node: ast.AST, annotated: set[str]) -> Iterator[ast.expr]:
+def positional_reads(node: ast.AST, annotated: set[str]) -> Iterator[ast.expr]:
     if isinstance(node, ast.FunctionDef):
         annotated = annotated | {
             argument.arg
@@ -60,11 +67,11 @@ def numeric_reads(node: ast.AST, annotated: set[str]) -> Iterator[ast.expr]:
             if argument.annotation is not None
             and set(ast.unparse(argument.annotation).split(" | ")) - {"None"} <= RECORD_TYPES
         }
-    is_read = isinstance(node, ast.Subscript) and is_number(node.slice)
-    if is_read and is_record(node.value, annotated):
+    value = read_by_position(node)
+    if value is not None and is_record(value, annotated):
         yield node
     for child in ast.iter_child_nodes(node):
-        yield from numeric_reads(child, annotated)
+        yield from positional_reads(child, annotated)
 
 
 def bare_shifts(tree: ast.AST) -> Iterator[ast.expr]:
@@ -77,17 +84,18 @@ def bare_shifts(tree: ast.AST) -> Iterator[ast.expr]:
 
 def violations(source: str, file_name: str = "") -> list[str]:
     may_shift = file_name not in OTHER_SHIFTS and re.search("<<|>>", source)
-    if not may_shift and not re.search(r"[\[:][\s(]*\d", source):
+    if not may_shift and not re.search(r"stay|tombstone|record|effect|extra|Stay|Listed", source):
         return []
     tree = ast.parse(source)
     shifts = bare_shifts(tree) if may_shift else ()
-    found = (*numeric_reads(tree, set()), *shifts)
+    found = (*positional_reads(tree, set()), *shifts)
     return [f"{file_name}:{node.lineno}: {ast.unparse(node)}" for node in found]
 
 
 @pytest.mark.slow
-def test_no_record_is_read_by_number_and_no_time_is_shifted_by_a_literal() -> None:
-    files = sorted(PACKAGE.rglob("*.py"))
+def test_no_record_is_read_by_position_and_no_time_is_shifted_by_a_literal() -> None:
+    # In `formats/lists`, a record is a row of a file.
+    files = sorted(set(PACKAGE.rglob("*.py")) - set(PACKAGE.glob("formats/lists/*.py")))
     assert Path(records.__file__) in files
     assert [it for file in files for it in violations(file.read_text("utf-8"), file.name)] == []
 
@@ -97,7 +105,9 @@ def test_no_record_is_read_by_number_and_no_time_is_shifted_by_a_literal() -> No
     [
         "stay[5]",
         "self.last_tombstone[:2]",
-        "it[EXTRA][2]",
+        "it.extra[2]",
+        "len(record) == 7",
+        "seq, origin, *_ = stay",
         "stays[0][3]",
         "def f(other: Stay | None): return other[3]",
         "time >> 16",
@@ -108,6 +118,8 @@ def test_the_check_reports_a_violation(source: str) -> None:
     assert len(violations(source)) == 1
 
 
-@pytest.mark.parametrize("source", ["stay[CAUSE]", "stays[0][PLATE]", "words[0]", "1 << 16"])
+@pytest.mark.parametrize(
+    "source", ["stay.cause", "stays[0].plate", "len(stays)", "words[0]", "1 << 16"]
+)
 def test_the_check_accepts_valid_code(source: str) -> None:
     assert violations(source) == []

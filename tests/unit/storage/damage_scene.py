@@ -8,7 +8,6 @@ from collections import defaultdict
 from collections.abc import Callable
 from pathlib import Path
 
-from parkingd.core.events.records import PLATE
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.facts import Fact
 from parkingd.storage.disk.data_dir import DataDir
@@ -129,7 +128,7 @@ def restart_from(box: Box, path: Path, *knows: str) -> StoredState:
 def inside(box: Box) -> set[str]:
     """The plates of the cars that are inside at this node."""
     stays = box.node.state.stays
-    return {stay[PLATE] for plate in stays.plates() for stay in stays.visible(plate)}
+    return {stay.plate for plate in stays.plates() for stay in stays.visible(plate)}
 
 
 def require_recovery(saved: Path, name: str, change: Callable[[bytes], bytes]) -> None:

@@ -66,7 +66,7 @@ class Repairs:
         if len(exits) > UNMATCHED_MAX:
             warnings = (f"only the latest {UNMATCHED_MAX} of {len(exits)} are shown",)
             del exits[UNMATCHED_MAX:]
-        similar_plates: dict[str, list[tuple[int, str]]] = {plate: [] for _, _, plate, *_ in exits}
+        similar_plates: dict[str, list[tuple[int, str]]] = {it.plate: [] for it in exits}
         index = index_of(similar_plates)
         plates = state.stays.entry_plates() if exits else []
         for start in range(0, len(plates), SLICE_PLATES):
@@ -88,21 +88,21 @@ class Repairs:
         self, effect: RequestEffect, similar_plates: Mapping[str, Sequence[tuple[int, str]]]
     ) -> UnmatchedRow:
         """One exit, with the most similar plates that entered before it and are still inside."""
-        time, _, plate, origin, seq, gate, _, _ = effect
         state = self._shared.replica.state
         suggested: dict[str, None] = {}
         dots: set[Dot] = set()
-        for _, candidate in similar_plates[plate]:
+        for _, candidate in similar_plates[effect.plate]:
             if len(suggested) == ALIKE_MAX:
                 break
             for stay in state.stays.visible(candidate):
-                if may_have_been(stay, time):
+                if may_have_been(stay, effect.time):
                     suggested[candidate] = None
                     dots.add(dot_of(stay))
         stays = self._status_queries.rows(list(suggested))
         rows = tuple(row for row in stays if _row_dot(row) in dots)
-        name = state.metadata.name_of(origin)
-        return (plate, physical_ms(time), gate, name, origin, seq, rows)
+        name = state.metadata.name_of(effect.origin)
+        left_ms = physical_ms(effect.time)
+        return (effect.plate, left_ms, effect.gate, name, effect.origin, effect.seq, rows)
 
 
 def _is_in_conflict(row: VehicleRow) -> bool:

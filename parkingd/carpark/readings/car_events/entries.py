@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
-from parkingd.core.cars.stays import Stays, shared_extra, stay_since_ms
+from parkingd.core.cars.stays import Stays, stay_since_ms
 from parkingd.core.count.replicated_facts import (
     COUNTED_NOTE,
     earlier_tombstones,
@@ -26,12 +26,12 @@ from parkingd.core.events.kinds import (
     with_group,
 )
 from parkingd.core.events.records import (
-    CAUSE,
-    CAUSES,
     Stay,
+    StayExtra,
     Tombstone,
     dot_of,
     is_of_removal,
+    shared_extra,
     stay_cause,
     stay_group,
     time_of,
@@ -64,7 +64,7 @@ def is_before(record: Stay | Tombstone, at: HybridTime | None, latest: HybridTim
     """Whether this stay or tombstone precedes an event at the time ``at`` (None means now). A time
     after ``latest`` came from a wrong clock and says nothing, so such a record counts as
     earlier."""
-    return at is None or not at < time_of(record) <= latest
+    return at is None or not at < record.time <= latest
 
 
 def mint_entry(
@@ -117,7 +117,7 @@ class NewCars:
     def __init__(self, replica: Replica, physical_ms: int, flags: int = 0) -> None:
         self._replica = replica
         self._flags = flags
-        self._usual_extra = shared_extra((None, None, flags))
+        self._usual_extra = shared_extra(StayExtra(flags=flags))
         self._physical_ms = physical_ms
         self._now = hybrid.from_ms(physical_ms)
         self._gates = replica.state.metadata.gates
@@ -158,7 +158,7 @@ class NewCars:
         group = _group_at(self._replica, plate, at, self._physical_ms) if self._has_list else ""
         if group or text != plate or since_ms is not None:
             later = with_group((), group) if group else ()
-            extra = (text if text != plate else None, since_ms, self._flags, *later)
+            extra = StayExtra(text if text != plate else None, since_ms, self._flags, later)
         self._entries[plate] = plate, gate, request, extra
         self._requests.add(request)
         self._times.append(at)
@@ -204,7 +204,7 @@ def mint_exit(
     inside = [stay for stay in visible if is_before(stay, at, latest)]
 
     def is_ended(record: Stay | Tombstone) -> bool:
-        is_doubtful = time_of(record) < slow_until or record in spared
+        is_doubtful = record.time < slow_until or record in spared
         return at is None or (not is_doubtful and is_before(record, at, latest))
 
     known = tuple(filter(is_ended, stays.stays_of(plate)))
@@ -212,7 +212,7 @@ def mint_exit(
     tombstones = [m for m in replaceable if not is_of_removal(m) and is_ended(m)]
     causes = dict.fromkeys(stays.causes_of(known))
     for tombstone in sorted(tombstones, key=time_of, reverse=True):
-        causes.update(dict.fromkeys(tombstone[CAUSES]))
+        causes.update(dict.fromkeys(tombstone.causes))
     if replica.state.metadata.is_likely:
         earlier = earlier_tombstones(stays, plate, hybrid.latest_of(physical_ms))
         needed = kept_tombstones(earlier, replica.state.metadata.hand_count.time)
@@ -253,7 +253,7 @@ def mint_exit(
 def requests_of(stays: Stays, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
     """The ids of the requests that created these stays. A removal of the stays must name these ids,
     so that it also ends any stay that another node has recorded for the same request."""
-    return stays.causes_of([stay for stay in known if stay[CAUSE] is not None])[:CAUSES_MAX]
+    return stays.causes_of([stay for stay in known if stay.cause is not None])[:CAUSES_MAX]
 
 
 def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[bytes, ...]:
@@ -267,4 +267,4 @@ def causes_for_missed_exit(state: LotState, known: tuple[Stay, ...]) -> tuple[by
 
 def open_dots(stays: tuple[Stay, ...]) -> tuple[Dot, ...]:
     """The dots that an event must name to end these stays, but no more than fit into one event."""
-    return tuple([(origin, seq) for seq, origin, *_ in stays[:COVERS_MAX]])
+    return tuple(map(dot_of, stays[:COVERS_MAX]))

@@ -11,6 +11,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.events.records import (
     RequestEffect,
     Tombstone,
+    effect_dot,
 )
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
@@ -25,17 +26,16 @@ MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT:
 
 def exit_of_tombstone(tombstone: Tombstone, dot: Dot, warnings: tuple[str, ...]) -> Exit:
     """The response to a further reading of this exit."""
-    _, _, time, plate, gate, _, _, matched, since = tombstone
-    stay_s = stay_seconds(hybrid.physical_ms(time), since)
-    return Exit(plate, gate, MATCHED_WORDS[matched], stay_s, dot, warnings)
+    stay_s = stay_seconds(hybrid.physical_ms(tombstone.time), tombstone.since)
+    words = MATCHED_WORDS[tombstone.matched]
+    return Exit(tombstone.plate, tombstone.gate, words, stay_s, dot, warnings)
 
 
 def replayed_exit(effect: RequestEffect, plate: str, gate: int) -> Exit:
     """The response to a retried exit."""
-    time, _, _, origin, seq, known_gate, matched, since = effect
-    stay_s = stay_seconds(hybrid.physical_ms(time), since)
-    words = MATCHED_WORDS[matched]
-    return Exit(plate, known_gate or gate, words, stay_s, (origin, seq), (WARNING_REPEATED,))
+    stay_s = stay_seconds(hybrid.physical_ms(effect.time), effect.since)
+    words = MATCHED_WORDS[effect.matched]
+    return Exit(plate, effect.gate or gate, words, stay_s, effect_dot(effect), (WARNING_REPEATED,))
 
 
 def stay_seconds(end_ms: int, since_ms: int | None) -> float | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from parkingd.carpark.readings.car_events.legs import derived_id
 from parkingd.core.events.kinds import Removal, Setting
-from parkingd.core.events.records import EFFECT_TIME, Stay, time_of
+from parkingd.core.events.records import Stay
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
@@ -33,7 +33,7 @@ def note_settled(shared: NodeContext, request: bytes, now: Now) -> None:
     effect = requests.get(request)
     if effect is None:
         return
-    if effect[EFFECT_TIME] <= count.time:
+    if effect.time <= count.time:
         is_in_difference = count.difference < 0
     else:
         is_in_difference = _counted_id(request) in requests
@@ -46,7 +46,7 @@ def note_already_left(shared: NodeContext, stays: tuple[Stay, ...], now: Now) ->
     has entered again, or an operator has removed it."""
     count = shared.replica.state.metadata.hand_count
     if count.difference < 0:
-        before_count = sum(1 for stay in stays if time_of(stay) <= count.time)
+        before_count = sum(1 for stay in stays if stay.time <= count.time)
         _write(shared, count.adjusted(before_count), now)
 
 

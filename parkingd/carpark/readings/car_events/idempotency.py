@@ -6,7 +6,7 @@ from typing import Final
 
 from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.erased import erased_key
-from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, RequestEffect
+from parkingd.core.events.records import RequestEffect
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState
@@ -27,10 +27,9 @@ def repeated(
     effect = None if request is None else state.stays.request_effect(request)
     if effect is None:
         return None
-    _, known_verb, known_subject, *_ = effect
-    is_same_text = without_region(known_subject) == without_region(subject)
-    is_same = is_same_text or known_subject == erased_key(subject)
-    return effect if is_same and known_verb == verb else _reused()
+    is_same_text = without_region(effect.plate) == without_region(subject)
+    is_same = is_same_text or effect.plate == erased_key(subject)
+    return effect if is_same and effect.verb == verb else _reused()
 
 
 def repeated_reading(
@@ -43,8 +42,8 @@ def repeated_reading(
     plate of the first reading. ``earlier`` is that plate, if the gate still knows it.
     """
     effect = None if request is None else state.stays.request_effect(request)
-    if effect is not None and effect[EFFECT_VERB] == VERB_REREAD:
-        first = effect[EFFECT_PLATE]
+    if effect is not None and effect.verb == VERB_REREAD:
+        first = effect.plate
         if is_unreadable(plate) or folded(first) == folded(plate):
             return effect
         is_like = is_unreadable(first) or may_be_misreadings(first, plate)

@@ -33,16 +33,6 @@ from parkingd.core.events.kinds import (
     with_group,
 )
 from parkingd.core.events.records import (
-    CAUSES,
-    EFFECT_GATE,
-    EFFECT_TIME,
-    EXTRA_FIELDS,
-    GATE,
-    MATCHED,
-    PLATE,
-    REQUEST,
-    SINCE,
-    STAY_FIELDS,
     Stay,
     Tombstone,
     dot_of,
@@ -79,7 +69,7 @@ class Leg(NamedTuple):
     def stay(self) -> Stay | None:
         """The recorded stay, if this is an entry."""
         record = self.record
-        return record if record is not None and len(record) == STAY_FIELDS else None
+        return record if record is not None and isinstance(record, Stay) else None
 
 
 def derived_id(request: bytes, purpose: str) -> bytes:
@@ -118,7 +108,8 @@ def is_withdrawn(stays: Stays, record: Stay | Tombstone) -> bool:
 
 def id_of(record: Stay | Tombstone) -> bytes:
     """The id of the request that made this stay or tombstone, or else its own dot."""
-    return record[REQUEST] or dot_cause(dot_of(record))
+    request = record.cause if isinstance(record, Stay) else record.request
+    return request or dot_cause(dot_of(record))
 
 
 def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
@@ -127,26 +118,25 @@ def leg_of(stays: Stays, request: bytes, gate: int) -> Leg | None:
     effect = stays.request_effect(request)
     if effect is None:
         return None
-    time, verb, plate, *_ = effect
     for stay in stays.stays_of_cause(request):
-        if stay in stays.visible(stay[PLATE]):
-            return Leg(request, stay[PLATE], time_of(stay), dot_of(stay), stay)
-    is_reread = verb == VERB_REREAD
-    record = latest_record(stays, plate)
-    if record is None or record[GATE] != (effect[EFFECT_GATE] or gate):
+        if stay in stays.visible(stay.plate):
+            return Leg(request, stay.plate, stay.time, dot_of(stay), stay)
+    is_reread = effect.verb == VERB_REREAD
+    record = latest_record(stays, effect.plate)
+    if record is None or record.gate != (effect.gate or gate):
         is_same = False
-    elif len(record) == STAY_FIELDS:  # A second reading may have restamped the stay.
-        is_entry = stays.is_ended_or_corrected(request) if is_reread else verb != VERB_EXIT
-        is_earlier = is_reread and time_of(record) <= time
+    elif isinstance(record, Stay):  # A second reading may have restamped the stay.
+        is_entry = stays.is_ended_or_corrected(request) if is_reread else effect.verb != VERB_EXIT
+        is_earlier = is_reread and record.time <= effect.time
         is_same = is_entry and not is_imported(record) and (is_earlier or is_read_again(record))
-        is_same = is_same and stays.latest_tombstone_time(plate) < time
+        is_same = is_same and stays.latest_tombstone_time(effect.plate) < effect.time
     else:
         is_exit = is_reread and not stays.is_ended_or_corrected(request)
-        is_earlier = time_of(record) <= time or removals.is_exit_recorded_again(record, effect)
-        is_same = record[REQUEST] == request or (is_exit and is_earlier)
+        is_earlier = record.time <= effect.time or removals.is_exit_recorded_again(record, effect)
+        is_same = record.request == request or (is_exit and is_earlier)
     if record is None or not is_same:
-        return Leg(request, plate, time, effect_dot(effect))
-    return Leg(request, plate, time_of(record), dot_of(record), record, is_reread)
+        return Leg(request, effect.plate, effect.time, effect_dot(effect))
+    return Leg(request, effect.plate, record.time, dot_of(record), record, is_reread)
 
 
 def latest_record(stays: Stays, plate: str) -> Stay | Tombstone | None:
@@ -163,12 +153,12 @@ def withdraw(shared: NodeContext, record: Stay | Tombstone, now: Now) -> Event:
     """Take this entry or exit back. The withdrawal has the same time as the entry or exit, so that
     both fall into the same period of a report."""
     replica, stays = shared.replica, shared.replica.state.stays
-    plate = record[PLATE]
+    plate = record.plate
     request = id_of(record)
-    time = time_of(record)
+    time = record.time
     # Another node may have recorded the leg too, even as an entry in place of this exit.
     causes: tuple[bytes, ...] = (request,)
-    if len(record) == STAY_FIELDS:
+    if isinstance(record, Stay):
         copies = tuple(it for it in stays.stays_of(plate) if stay_cause(it) == request)
         replaced = _replaced_by(stays, record)
         body = removals.entry_withdrawal(record, withdrawal_id(request), open_dots(copies), causes)
@@ -176,17 +166,17 @@ def withdraw(shared: NodeContext, record: Stay | Tombstone, now: Now) -> Event:
         _restore(shared, plate, replaced, time)
         return event
     tombstones: tuple[Dot, ...] = ()
-    if not record[CAUSES]:  # Otherwise the tombstone must go on hiding what it has closed.
+    if not record.causes:  # Otherwise the tombstone must go on hiding what it has closed.
         tombstones = tuple(dot_of(it) for it in stays.tombstones_of(plate) if id_of(it) == request)
     elif replica.state.metadata.is_likely:  # The count ignores a tombstone whose dot is closed.
         causes += (dot_cause(dot_of(record)),)
     body = removals.exit_withdrawal(record, withdrawal_id(request), tombstones[:COVERS_MAX], causes)
     event = replica.mint_at(body, time)
-    if record[MATCHED] == MATCHED_NONE:
+    if record.matched == MATCHED_NONE:
         replica.mint(removals.settlement(plate, request), shared.event_time_ms(now))
-    elif (since_ms := record[SINCE]) is not None:
-        ended = next(map(stays.request_effect, record[CAUSES]), None)
-        gate = record[GATE] if ended is None else ended[EFFECT_GATE]
+    elif (since_ms := record.since) is not None:
+        ended = next(map(stays.request_effect, record.causes), None)
+        gate = record.gate if ended is None else ended.gate
         _restore(shared, plate, _Ended(request, gate, since_ms), time + 1)
     return event
 
@@ -197,7 +187,7 @@ def mint_correction(
     """Give this stay another plate. ``text``: that plate as it was given."""
     stays = shared.replica.state.stays
     physical = shared.event_time_ms(now)
-    _, _, time, old, gate, _, extra = stay
+    time, old, gate = stay.time, stay.plate, stay.gate
     group = ticket_group(shared.replica.state.plate_list, plate, stay_since_ms(stay))
     body = Correction(
         old,
@@ -208,10 +198,10 @@ def mint_correction(
         request,
         stay_since_ms(stay),
         text if text != plate else None,
-        later=with_group(() if extra is None else extra[EXTRA_FIELDS:], group),
+        later=with_group(stay.extra.later, group),
     )
     # The new stay must outrank what another node has corrected to a third plate.
-    if any(it[PLATE] != old for it in stays.stays_of_cause(body.cause)):
+    if any(it.plate != old for it in stays.stays_of_cause(body.cause)):
         time += 1
     event = shared.replica.mint_at(body._replace(made=physical), time)
     shared.clock_offsets.note_inherited((event.origin, event.seq), (dot_of(stay),))
@@ -230,7 +220,7 @@ def correct_reading(shared: NodeContext, stay: Stay, plate: str, text: str, now:
     event = mint_correction(shared, stay, plate, text, None, now)
     if earlier:
         shared.replica.mint(closing, shared.event_time_ms(now))
-    _restore(shared, stay[PLATE], replaced, time_of(stay))
+    _restore(shared, stay.plate, replaced, stay.time)
     return event
 
 
@@ -246,16 +236,16 @@ def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. A second reading of the same entry does not
     count as a replacement."""
     entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
-    left = stays.latest_tombstone_time(stay[PLATE])
+    left = stays.latest_tombstone_time(stay.plate)
     candidates = []
-    for tombstone in stays.tombstones_of(stay[PLATE]):
+    for tombstone in stays.tombstones_of(stay.plate):
         if not is_of_removal(tombstone) or removals.replacing_entry(tombstone) not in entries:
             continue
-        for cause in tombstone[CAUSES]:
+        for cause in tombstone.causes:
             effect = stays.request_effect(cause)
-            if effect and effect[EFFECT_GATE] and left < effect[EFFECT_TIME] < time_of(stay):
-                since_ms = physical_ms(effect[EFFECT_TIME])
-                candidates.append(_Ended(cause, effect[EFFECT_GATE], since_ms))
+            if effect and effect.gate and left < effect.time < stay.time:
+                since_ms = physical_ms(effect.time)
+                candidates.append(_Ended(cause, effect.gate, since_ms))
     return max(candidates, key=lambda it: it.since_ms, default=None)
 
 

@@ -16,7 +16,7 @@ from typing import Final
 from parkingd.carpark.readings.car_events.plate_keys import key_of, readable_key
 from parkingd.core.cars.list_matches import matches_of, similar_blocked
 from parkingd.core.cars.stays import VERB_REREAD
-from parkingd.core.events.records import EFFECT_PLATE, EFFECT_VERB, EXTRA, EXTRA_RAW, PLATE
+from parkingd.core.events.records import NO_EXTRA
 from parkingd.core.lot.registers import NEAR_MATCH, OFF
 from parkingd.core.plates.normalization import (
     UNREADABLE,
@@ -47,7 +47,7 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     is_listed = bool(state.plate_list.entries_matching(key))
     effect = None if request is None else stays.request_effect(request)
     if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
-        first = effect[EFFECT_PLATE]
+        first = effect.plate
         is_match = not is_listed and first in state.plate_list.similar_plates(key)
         if first == key or is_match or _was_counted_as(state, request, key, first):
             return first
@@ -67,7 +67,7 @@ def completed_key(
     if reading is None:
         return None
     effect = None if request is None else shared.replica.state.stays.request_effect(request)
-    if effect is not None and effect[EFFECT_PLATE].startswith(UNREADABLE):
+    if effect is not None and effect.plate.startswith(UNREADABLE):
         return None  # A retry stays unreadable.
     key = counted_key(shared, reading, request, is_entry=is_entry)
     return None if key == reading else key
@@ -91,10 +91,10 @@ def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: s
     ``key`` is accepted."""
     if request is None or (effect := state.stays.request_effect(request)) is None:
         return False
-    extras = [stay[EXTRA] for stay in state.stays.stays_of_cause(request) if stay[PLATE] == key]
-    if not extras and effect[EFFECT_PLATE] == key:
+    extras = [stay.extra for stay in state.stays.stays_of_cause(request) if stay.plate == key]
+    if not extras and effect.plate == key:
         return bool(plate_distance(without_region(reading), without_region(key)))
-    misread = (misread_key(extra[EXTRA_RAW] or key, key) for extra in extras if extra)
+    misread = (misread_key(extra.raw or key, key) for extra in extras if extra != NO_EXTRA)
     return any(it is not None and may_be_same_car(it, reading) for it in misread)
 
 
@@ -102,9 +102,9 @@ def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) 
     """Whether this request was recorded as a second reading of a plate that differs only in
     look-alike characters. Such a match does not depend on the list of known plates."""
     effect = None if request is None else state.stays.request_effect(request)
-    if effect is None or effect[EFFECT_VERB] != VERB_REREAD:
+    if effect is None or effect.verb != VERB_REREAD:
         return False
-    return folded(reading) == folded(effect[EFFECT_PLATE])
+    return folded(reading) == folded(effect.plate)
 
 
 def may_be_named(state: LotState, key: str) -> bool:

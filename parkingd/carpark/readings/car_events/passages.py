@@ -31,7 +31,7 @@ from parkingd.carpark.readings.car_events.legs import (
 )
 from parkingd.carpark.readings.car_events.stand_ins import are_partners
 from parkingd.core.cars.stays import VERB_REREAD, Stays
-from parkingd.core.events.records import CAUSES, EFFECT_PLATE, EFFECT_TIME, effect_dot
+from parkingd.core.events.records import effect_dot
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms
@@ -151,7 +151,7 @@ def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
         plate is not None
         and not may_be_same_car(plate, leg.plate)
         and plate_distance(plate, leg.plate) is None
-        and not any(leg.id in tombstone[CAUSES] for tombstone in stays.tombstones_of(plate))
+        and not any(leg.id in tombstone.causes for tombstone in stays.tombstones_of(plate))
     )
     if abs(message.read_ms - physical_ms(leg.time)) < PASSAGE_MS:
         # A reading that was taken for the car before it turns out to be a car of its own.
@@ -210,7 +210,7 @@ def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
     effect = stays.requests.get(note)
     if effect is None:
         return None
-    return Leg(leg_id, effect[EFFECT_PLATE], effect[EFFECT_TIME], effect_dot(effect))
+    return Leg(leg_id, effect.plate, effect.time, effect_dot(effect))
 
 
 def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:

@@ -8,7 +8,6 @@ or without its region. A request therefore looks the car up under each possible 
 from __future__ import annotations
 
 from parkingd.core.cars.stays import Stays
-from parkingd.core.events.records import EFFECT_PLATE, TIME
 from parkingd.core.plates.normalization import (
     UNREAD_WORDS,
     is_unreadable,
@@ -42,7 +41,7 @@ def key_of(shared: NodeContext, text: str) -> str | None:
         if inside:
             # Prefer the given region, then the earliest entry.
             return min(
-                inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0][TIME])
+                inside, key=lambda each: (region_of(each) != region, stays.visible(each)[0].time)
             )
         known = [each for each in same if region_of(each) == region]
         if len(known) > 1 or known[0] != key:
@@ -68,7 +67,7 @@ def names_a_car(stays: Stays, key: str, request: bytes | None, *, is_entry: bool
         return True
     effect = None if request is None else stays.request_effect(request)
     if effect is not None:
-        return effect[EFFECT_PLATE] == key
+        return effect.plate == key
     return not is_entry and bool(stays.visible(key))
 
 

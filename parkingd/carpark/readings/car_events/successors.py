@@ -12,15 +12,7 @@ So the removal of a merge names its successor, in a note: see `removals.merge`.
 from __future__ import annotations
 
 from parkingd.core.cars.stays import Stays, is_corrected
-from parkingd.core.events.records import (
-    CAUSES,
-    NOTE_PREFIX,
-    PLATE,
-    Tombstone,
-    dot_of,
-    effect_dot,
-    is_of_removal,
-)
+from parkingd.core.events.records import NOTE_PREFIX, Tombstone, dot_of, effect_dot, is_of_removal
 from parkingd.protocol.values import removals
 
 
@@ -51,9 +43,9 @@ def _closers(stays: Stays, plate: str) -> dict[bytes, list[Tombstone]]:
     plates = [stays.slot_key(plate)]
     for each in plates:
         for tombstone in filter(is_of_removal, stays.tombstones_of(each)):
-            for request in (it for it in tombstone[CAUSES] if not it.startswith(NOTE_PREFIX)):
+            for request in (it for it in tombstone.causes if not it.startswith(NOTE_PREFIX)):
                 closers.setdefault(request, []).append(tombstone)
-                others = (stays.slot_key(it[PLATE]) for it in stays.stays_of_cause(request))
+                others = (stays.slot_key(it.plate) for it in stays.stays_of_cause(request))
                 plates.extend(it for it in others if it not in plates)
     return closers
 
@@ -81,7 +73,7 @@ def _successors(stays: Stays, closers: dict[bytes, list[Tombstone]]) -> dict[Tom
                 successor = entries.get(removals.replacing_entry(tombstone))
                 if effect and effect_dot(effect) == dot_of(tombstone):
                     second_readings[tombstone] = request
-            if successor is not None and successor not in tombstone[CAUSES]:
+            if successor is not None and successor not in tombstone.causes:
                 successors[tombstone], replaced[successor] = successor, request
     return successors | {
         tombstone: replaced[it] for tombstone, it in second_readings.items() if it in replaced

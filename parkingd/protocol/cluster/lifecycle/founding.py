@@ -16,7 +16,7 @@ from typing import cast
 
 from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
-from parkingd.core.events.records import EXTRA, EXTRA_RAW, GATE, PLATE, Stay, dot_of, stay_cause
+from parkingd.core.events.records import Stay, dot_of, stay_cause
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import founder_of, lot_id
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, THRESHOLD_KEYS
@@ -280,15 +280,12 @@ class Founding:
         for number, record in list(replica.pending.items())[:IMPORT_ROWS_MAX]:
             stay = cast(Stay, record)
             cause = stay_cause(stay)
-            has_left = physical_ms(state.stays.latest_tombstone_time(stay[PLATE])) > stay_since_ms(
-                stay
-            )
+            since_ms = stay_since_ms(stay)
+            has_left = physical_ms(state.stays.latest_tombstone_time(stay.plate)) > since_ms
             is_known = state.context.contains(*dot_of(stay))  # The stay came from this very lot.
             if state.stays.request_effect(cause) is None and not has_left and not is_known:
-                extra = stay[EXTRA]
-                raw = extra[EXTRA_RAW] if extra is not None else None
                 body = Enter(
-                    stay[PLATE], stay[GATE], cause, (), raw, stay_since_ms(stay), FLAG_MERGED
+                    stay.plate, stay.gate, cause, (), stay.extra.raw, since_ms, FLAG_MERGED
                 )
                 replica.mint(body, shared.event_time_ms(now))
                 recorded += 1

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from parkingd.core.events.kinds import Event, Setting
-from parkingd.core.events.records import EXTRA
+from parkingd.core.events.records import NO_EXTRA
 from parkingd.core.lot import access
 from parkingd.core.lot.access import digest_of, id_of, token_grant
 from parkingd.core.lot.agreed_log import EMPTY
@@ -303,7 +303,7 @@ def test_the_journal_of_every_node_names_the_token_of_a_reading(
         stage.pass_ms(500)
         for box in (a, b):
             assert (key, verb) in box.lines(type_)[-1].detail, verb
-    assert [stay[EXTRA] for stay in b.node.state.stays.visible("CD234")] == [None]
+    assert [stay.extra for stay in b.node.state.stays.visible("CD234")] == [NO_EXTRA]
 
 
 def test_only_verbs_that_record_nothing_have_no_author() -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.cars.plate_list import terms_of
 from parkingd.core.events.kinds import Setting
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.protocol.api.commands import (
@@ -376,10 +375,10 @@ def test_a_repair_restores_the_terms_that_version_0_2_0_has_dropped(permit: str)
     put(a, "KA314", Terms(permit=permit))
     a.stage.pass_ms(1_000)
     (entry,) = b.node.state.plate_list.counting(0)
-    b.node.state.plate_list.add((*entry[:-1], ("", NO_TERMS)))
+    b.node.state.plate_list.add(entry._replace(reason="", terms=NO_TERMS))
     a.stage.pass_ms(40_000)
     entries = [it for box in (a, b) for it in box.node.state.plate_list.counting(0)]
-    assert [terms_of(it).permit for it in entries] == [permit] * 2
+    assert [it.terms.permit for it in entries] == [permit] * 2
 
 
 def test_a_lifted_denial_and_a_plate_with_two_entries_are_named() -> None:

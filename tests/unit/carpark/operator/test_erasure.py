@@ -11,7 +11,7 @@ from parkingd.carpark.operator import erasure
 from parkingd.carpark.operator.list_writes import STILL_ERASED
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.erased import erased_key, erasure_register
-from parkingd.core.events.records import PLATE, dot_of
+from parkingd.core.events.records import dot_of
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
@@ -525,7 +525,7 @@ def test_the_tombstone_of_a_removal_in_the_millisecond_of_an_erasure_is_erased(
     state = LotState()
     for event in (erasure, removal) if is_erasure_first else (removal, erasure):
         state.apply(event)
-    assert [tombstone[PLATE] for tombstone in state.stays.tombstones_of("KA314")] == [key]
+    assert [tombstone.plate for tombstone in state.stays.tombstones_of("KA314")] == [key]
 
 
 def test_a_repair_from_a_snapshot_that_precedes_an_erasure_does_not_bring_the_plate_back() -> None:

@@ -6,7 +6,6 @@ import pytest
 
 from parkingd.carpark.readings.imports import BATCH_GAP_MS
 from parkingd.core.cars.stays import stay_since_ms
-from parkingd.core.events.records import GATE
 from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
 from parkingd.protocol.api.commands import Correct, ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
@@ -102,7 +101,7 @@ def test_of_entries_without_a_time_the_last_row_counts(log: Log, age_ms: int) ->
         sent = in_order(rows, log.box.now.wall_ms - age_ms, day)
         result = log.box.ask(ImportRows(tuple(ImportRow(*row) for row in sent)), ImportResult)
         assert result.accepted == accepted
-        assert [stay[GATE] for stay in log.box.node.state.stays.all_visible()] == [2]
+        assert [stay.gate for stay in log.box.node.state.stays.all_visible()] == [2]
 
 
 def test_a_row_without_a_time_does_not_restart_a_stay_from_another_list(log: Log) -> None:

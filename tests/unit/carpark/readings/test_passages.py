@@ -8,7 +8,6 @@ import pytest
 
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS
 from parkingd.core.cars.stays import stay_since_ms
-from parkingd.core.events.records import GATE, PLATE
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.other_plates import same_car, withhold
@@ -48,7 +47,7 @@ def list_plate(box: Box, plate: str, **args: object) -> None:
 
 def inside(*boxes: Box) -> list[str]:
     """The plates inside, on which these nodes and their journals agree."""
-    first, *others = (sorted(it[PLATE] for it in b.node.state.stays.all_visible()) for b in boxes)
+    first, *others = (sorted(it.plate for it in b.node.state.stays.all_visible()) for b in boxes)
     assert all(other == first for other in others)
     assert {sum(map(count_change, box.lines())) for box in boxes} == {len(first)}
     return first
@@ -140,7 +139,7 @@ def test_a_car_that_backs_out_has_not_entered_and_has_not_left(
         send(box, "back_out", "KA1", passage, gate=2)
     assert (inside(a, b), traffic(a)) == (["KA1"], (1, 0, 0))
     (stay,) = a.node.state.stays.visible("KA1")
-    assert (stay[GATE], stay_since_ms(stay)) == (3, came.time)
+    assert (stay.gate, stay_since_ms(stay)) == (3, came.time)
     assert send(a, "exit", "KA1", gate=2).warnings == ()
     assert inside(a, b) == []
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.records import TIME
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
 from parkingd.protocol.api.list_arguments import ImportRow
@@ -85,7 +84,7 @@ def test_a_long_retried_entry_is_not_hidden_by_an_exit_with_a_future_timestamp(
     b.start()
     stage.pass_ms(5_000)
     (tombstone,) = a.node.state.stays.tombstones_of("KA1")
-    assert physical_ms(tombstone[TIME]) > a.now.wall_ms + 3_000_000
+    assert physical_ms(tombstone.time) > a.now.wall_ms + 3_000_000
     asked_ms = stage.mono_ms
     stage.pass_ms(STEP_MS)
     came = a.ask(Track("KA1", 1, b"r" * 16, asked_ms=asked_ms), Entry).dot
@@ -138,7 +137,7 @@ def test_an_imported_entry_gets_the_timestamp_of_its_row(
     since_ms = a.now.wall_ms - STEP_MS
     assert import_rows(a, entry("KA1", since_ms)) == (1, 0)
     (stay,) = b.node.state.stays.visible("KA1")
-    assert physical_ms(stay[TIME]) == since_ms
+    assert physical_ms(stay.time) == since_ms
 
 
 @pytest.mark.slow
@@ -271,7 +270,7 @@ def test_an_import_does_not_override_readings_made_while_the_time_was_estimated(
         a.skew_ms = 0
         stage.pass_ms(10_000)
     (tombstone,) = a.node.state.stays.tombstones_of("KC3")
-    assert abs(physical_ms(tombstone[TIME]) - row_ms) <= 1
+    assert abs(physical_ms(tombstone.time) - row_ms) <= 1
 
 
 def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(stage: Stage) -> None:
@@ -284,7 +283,7 @@ def test_an_imported_exit_keeps_a_time_before_the_estimated_time_of_a_reading(st
     a.track("KA1")
     assert import_rows(a, ImportRow(1, "KA1", 1, None, b"1" * 16, row_ms)) == (1, 0)
     (tombstone,) = a.node.state.stays.tombstones_of("KA1")
-    assert physical_ms(tombstone[TIME]) == row_ms
+    assert physical_ms(tombstone.time) == row_ms
     assert a.shown("KA1")
 
 

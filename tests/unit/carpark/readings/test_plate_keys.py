@@ -6,7 +6,6 @@ import pytest
 
 from parkingd.core.cars.unmatched import unmatched_exits
 from parkingd.core.events.kinds import Enter
-from parkingd.core.events.records import EXTRA, EXTRA_RAW, PLATE
 from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -33,7 +32,7 @@ REQUEST = b"r" * 16
 
 
 def inside(box: Box) -> list[str]:
-    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
+    return sorted(stay.plate for stay in box.node.state.stays.all_visible())
 
 
 def of(plate: str, region: str) -> str:
@@ -108,9 +107,9 @@ def test_each_unreadable_plate_is_a_separate_car_and_keeps_its_text(text: str) -
     first, second = (a.ask(Track(text, 1, None), Entry) for _ in range(2))
     assert first.warnings == second.warnings == ("unreadable",)
     assert inside(b) == sorted((first.plate, second.plate))
-    assert [
-        a.node.state.stays.visible(it.plate)[0][EXTRA][EXTRA_RAW] for it in (first, second)
-    ] == [text] * 2  # type: ignore[index]
+    assert [a.node.state.stays.visible(it.plate)[0].extra.raw for it in (first, second)] == [
+        text
+    ] * 2  # type: ignore[index]
     left = b.ask(RecordExit(text, 1, REQUEST), Exit)
     assert (left.matched, left.warnings) == ("exact", ("unreadable",))
     assert left.plate == first.plate, "it has been inside for longest"

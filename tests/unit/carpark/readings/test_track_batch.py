@@ -34,7 +34,7 @@ def test_cars_that_come_back_take_the_batch_path_also_after_an_erasure(stage, pa
     submit_batch(a, 50, 50, 50, 50)
     for box in (a, b):
         assert box.node.state.stays.erased
-        assert [stay[3] for stay in box.node.state.stays.all_visible()] == plates
+        assert [stay.plate for stay in box.node.state.stays.all_visible()] == plates
 
 
 def test_an_erased_key_is_the_hash_of_its_plate_in_base_32():

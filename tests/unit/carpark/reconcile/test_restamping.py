@@ -9,7 +9,7 @@ import pytest
 from parkingd.carpark.readings.recording import LATE_MS
 from parkingd.core.cars.restamping import restamped_entry
 from parkingd.core.events import kinds
-from parkingd.core.events.records import CAUSES, SINCE, TIME, tombstone_time
+from parkingd.core.events.records import tombstone_time
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import (
     Correct,
@@ -306,7 +306,7 @@ def test_events_restamped_by_a_wrong_clock_are_restamped_back() -> None:
         stage.pass_ms(8_000)
         assert since_ms(a, "KA1") == came_ms + skew_ms
         (tombstone,) = a.node.state.stays.tombstones_of("KA2")
-        assert (physical_ms(tombstone[TIME]), tombstone[SINCE]) == (
+        assert (physical_ms(tombstone.time), tombstone.since) == (
             left_ms + skew_ms,
             came_ms + skew_ms,
         )
@@ -363,7 +363,7 @@ def test_a_removal_made_with_a_slow_clock_is_restamped() -> None:
     tombstones = [
         tombstone
         for tombstone in b.node.state.stays.tombstones_of("KB1")
-        if REQUEST in tombstone[CAUSES]
+        if REQUEST in tombstone.causes
     ]
     assert abs(physical_ms(max(map(tombstone_time, tombstones))) - wall_ms(stage)) <= 5_000
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.carpark.routing.delegated_forms import request_of
-from parkingd.core.events.records import CAUSES, TIME, dot_of
+from parkingd.core.events.records import dot_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
@@ -232,8 +232,8 @@ def test_a_recent_exit_does_not_expire_when_a_slow_clock_is_corrected() -> None:
         box.skew_ms = 0
     stage.pass_ms(30_000)
     (tombstone,) = a.node.state.stays.tombstones_of("KA1")
-    assert abs(physical_ms(tombstone[TIME]) - wall_ms(stage)) < 60_000
-    assert tombstone[CAUSES] == (b"r" * 16,)
+    assert abs(physical_ms(tombstone.time) - wall_ms(stage)) < 60_000
+    assert tombstone.causes == (b"r" * 16,)
 
 
 def test_an_event_from_the_future_does_not_advance_the_local_clock() -> None:
@@ -330,7 +330,7 @@ def test_an_imported_row_gets_its_own_time_when_a_slow_clock_is_corrected(
     behind.stage.pass_ms(5_000)
     stays = behind.node.state.stays
     (record,) = stays.tombstones_of("KA1") if left else stays.visible("KA1")
-    assert abs(physical_ms(record[TIME]) - imported_ms - left * HOUR_MS) < 10_000
+    assert abs(physical_ms(record.time) - imported_ms - left * HOUR_MS) < 10_000
 
 
 def test_reading_an_imported_car_stamped_by_a_slow_clock_is_a_new_entry(behind: Box) -> None:

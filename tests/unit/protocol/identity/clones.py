@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 
-from parkingd.core.events.records import PLATE
 from tests.sim.engine.disk import FakeDisk
 from tests.support.scripted import Box
 
@@ -26,7 +25,7 @@ def track(box: Box, *plates: str) -> None:
 
 
 def inside(box: Box) -> list[str]:
-    return sorted(stay[PLATE] for stay in box.node.state.stays.all_visible())
+    return sorted(stay.plate for stay in box.node.state.stays.all_visible())
 
 
 def has_exited(box: Box) -> bool:

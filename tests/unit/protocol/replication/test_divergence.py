@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.cars.plate_list import terms_of, without_holder
+from parkingd.core.cars.plate_list import without_holder
 from parkingd.core.events.kinds import Join, Setting
-from parkingd.core.events.records import PLATE
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.state.checksums import Checksums
 from parkingd.protocol.api.command_parsing import parse_command
@@ -37,7 +36,7 @@ def drop_holder(box, plate):
 
 
 def holders(box):
-    return {it[PLATE]: terms_of(it).holder for it in box.node.state.plate_list.entries.values()}
+    return {it.plate: it.terms.holder for it in box.node.state.plate_list.entries.values()}
 
 
 def digest_rows(box):

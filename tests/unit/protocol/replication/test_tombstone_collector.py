@@ -23,8 +23,7 @@ def stage(monkeypatch: pytest.MonkeyPatch) -> Stage:
 
 def is_thin(box: Box, plate: str) -> bool:
     (tombstone,) = box.node.state.stays.tombstones_of(plate)
-    _, _, _, _, _, request, causes, _, _ = tombstone
-    return (request, causes) == (None, ())
+    return (tombstone.request, tombstone.causes) == (None, ())
 
 
 def test_a_tombstone_that_every_disk_has_is_thinned_and_still_hides_earlier_entries(
