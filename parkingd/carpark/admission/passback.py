@@ -14,9 +14,8 @@ from typing import Final
 from parkingd.carpark.admission.pending import PendingEnter
 from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
-from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.cars.unmatched import likely_exit
-from parkingd.core.events.records import effect_dot
+from parkingd.core.events.records import effect_dot, stay_since_ms
 from parkingd.core.lot.registers import FORGIVING, STRICT
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState

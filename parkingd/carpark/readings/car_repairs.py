@@ -19,21 +19,25 @@ from parkingd.carpark.readings.car_events.legs import mint_correction
 from parkingd.carpark.readings.car_events.plate_keys import key_of
 from parkingd.carpark.readings.imports import NOT_A_PLATE
 from parkingd.core.cars.late_matches import late_matches
-from parkingd.core.cars.stays import (
+from parkingd.core.cars.stays import Stays
+from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
+from parkingd.core.events.kinds import (
+    MATCHED_NONE,
+)
+from parkingd.core.events.records import (
     VERB_CORRECT,
     VERB_ENTER,
     VERB_EXIT,
     VERB_IMPORT,
     VERB_REMOVE,
     VERB_TRACK,
-    Stays,
+    Stay,
+    dot_of,
+    effect_dot,
+    stay_cause,
     stay_since_ms,
+    time_of,
 )
-from parkingd.core.cars.unmatched import find_unmatched, may_have_been, settling_request
-from parkingd.core.events.kinds import (
-    MATCHED_NONE,
-)
-from parkingd.core.events.records import Stay, dot_of, effect_dot, stay_cause, time_of
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     DOT_ORIGIN,

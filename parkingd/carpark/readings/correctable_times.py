@@ -11,8 +11,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
-from parkingd.core.cars.stays import is_imported, stay_since_ms
-from parkingd.core.events.records import Stay
+from parkingd.core.events.records import Stay, is_imported, stay_since_ms
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.clock.offsets import REPAIR_DELAY_MS

@@ -10,7 +10,8 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.carpark.readings.car_events.row_ids import has_own_time
-from parkingd.core.cars.stays import VERB_EXIT, VERB_IMPORT, Stays
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import VERB_EXIT, VERB_IMPORT
 from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.list_arguments import ImportRow

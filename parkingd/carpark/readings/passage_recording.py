@@ -21,8 +21,7 @@ from parkingd.carpark.readings.recording import (
     backdating_ms,
 )
 from parkingd.carpark.readings.waiting_cars import WaitingCars
-from parkingd.core.cars.stays import VERB_REREAD, stay_since_ms
-from parkingd.core.events.records import Stay, Tombstone, dot_of
+from parkingd.core.events.records import VERB_REREAD, Stay, Tombstone, dot_of, stay_since_ms
 from parkingd.core.plates.normalization import (
     UNREAD_WORDS,
     UNREADABLE,

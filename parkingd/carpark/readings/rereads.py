@@ -25,7 +25,6 @@ from typing import Final
 from parkingd.carpark.readings.car_events.entries import requests_of
 from parkingd.carpark.readings.last_cars import LastCars
 from parkingd.core.cars.restamping import restamped_entry, restamped_exit
-from parkingd.core.cars.stays import is_imported, stay_since_ms
 from parkingd.core.events.kinds import (
     FLAG_REDATED,
     FLAG_REREAD,
@@ -33,7 +32,7 @@ from parkingd.core.events.kinds import (
     Event,
     Exit,
 )
-from parkingd.core.events.records import Stay, Tombstone, dot_of
+from parkingd.core.events.records import Stay, Tombstone, dot_of, is_imported, stay_since_ms
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded, near, plate_distance
 from parkingd.core.time import hybrid

@@ -23,6 +23,11 @@ from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.lot.hand_count import ESTIMATING
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import COUNT, HELD_KEYS, LIKELY, STAY_HOURS
+from parkingd.core.state.fullness import (
+    fullness_writes,
+    is_fullness_polled,
+    open_fullness,
+)
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.cluster.lifecycle import estimate_start
@@ -63,7 +68,7 @@ class DerivedEvents:
         shared = self._shared
         state = shared.replica.state
         if not shared.has_lot or not (
-            state.is_fullness_polled
+            is_fullness_polled(state)
             or state.metadata.rule(COUNT) == LIKELY
             or state.metadata.hand_count.difference
         ):
@@ -110,10 +115,10 @@ class DerivedEvents:
         changes: list[Setting | Removal] = [] if floor is None else [floor]
         if state.metadata.has_groups:
             groups = state.group_spaces(self._shared.clock.cluster_time_ms(now))
-            wanted = zip(HELD_KEYS, state.open_fullness(groups), state.metadata.held, strict=True)
+            wanted = zip(HELD_KEYS, open_fullness(state, groups), state.metadata.held, strict=True)
             changes += [Setting(key, int(new), None) for key, new, old in wanted if new != old]
         if state.metadata.is_likely:
-            writes = state.fullness_writes(state.metadata.held)
+            writes = fullness_writes(state, state.metadata.held)
             changes += [Setting(key, int(holds), None) for key, holds in writes]
             changes += self._removals(now)
         elif not self._may_lack_events():

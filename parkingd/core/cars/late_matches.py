@@ -14,8 +14,17 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.stays import VERB_ENTER, VERB_EXIT, VERB_IMPORT, VERB_TRACK, Stays
-from parkingd.core.events.records import RequestEffect, Tombstone, is_of_removal, tombstone_time
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import (
+    VERB_ENTER,
+    VERB_EXIT,
+    VERB_IMPORT,
+    VERB_TRACK,
+    RequestEffect,
+    Tombstone,
+    is_of_removal,
+    tombstone_time,
+)
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, ReplicaId
 

@@ -10,8 +10,15 @@ from __future__ import annotations
 from bisect import bisect_left
 
 from parkingd.core.cars.stay_table import find_by_dot
-from parkingd.core.cars.stays import Stays, is_corrected, stay_rank
-from parkingd.core.events.records import Tombstone, is_of_removal, stay_cause, tombstone_time
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import (
+    Tombstone,
+    is_corrected,
+    is_of_removal,
+    stay_cause,
+    stay_rank,
+    tombstone_time,
+)
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime, ReplicaId
 
 

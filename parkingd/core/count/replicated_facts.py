@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from parkingd.core.cars.stays import Stays, stay_since_ms
-from parkingd.core.events.records import NOTE_PREFIX, Stay, Tombstone, time_of
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import NOTE_PREFIX, Stay, Tombstone, stay_since_ms, time_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime
 

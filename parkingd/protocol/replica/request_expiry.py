@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import deque
 from typing import Final, NamedTuple
 
+from parkingd.core.cars.request_retention import forget_requests
 from parkingd.core.cars.stays import Stays
 from parkingd.core.time.hybrid import from_ms, latest_of
 from parkingd.core.time.ids import Now
@@ -48,5 +49,5 @@ class RequestExpiry:
             arrivals.popleft()
         before = from_ms(max(0, expiry_time_ms - REQUEST_MEMORY_MS))
         spared = sum(arrival.ids for arrival in arrivals)
-        stays.forget_requests(before, latest_of(cluster_time_ms), spared, arrived)
+        forget_requests(stays, before, latest_of(cluster_time_ms), spared, arrived)
         self._held = len(stays.requests)

@@ -13,12 +13,13 @@ from collections.abc import Sequence
 from hashlib import blake2b
 from typing import Final
 
-from parkingd.core.cars.stays import VERB_REREAD, Stays
+from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.unmatched import settling_request
 from parkingd.core.count.replicated_facts import LEFT_EARLIER_NOTE, since_note
 from parkingd.core.events.kinds import WITHDRAWN_ENTRY, WITHDRAWN_EXIT, Removal
 from parkingd.core.events.records import (
     NOTE_PREFIX,
+    VERB_REREAD,
     RequestEffect,
     Stay,
     Tombstone,

@@ -2,7 +2,8 @@
 
 `cars_inside` depends only on the set, so replicas with the same events agree, whatever the order in
 which they received them. The product computes the same result incrementally, with indexes and
-garbage collection (`parkingd.core.cars.stays`). `test_state` compares the two on random histories.
+garbage collection: `parkingd.core.cars.stays` has a function for each rule, with the same name.
+`test_state` compares the two on random histories.
 
 Terms:
   - A *dot* names one event: the id of the replica that created it, and a sequence number.
@@ -33,21 +34,21 @@ class Stay(NamedTuple):
 
 def cars_inside(events: Collection[Event]) -> dict[str, set[Dot]]:
     """Map each plate that is inside to the dots of its stays. Two stays are a conflict."""
-    # 1. A covered event has no stay and no exit time. What it covers or ends remains ended.
+    # 1. cover: A covered event has no stay and no exit time. What it covers or ends remains ended.
     covered = {dot for event in events for dot in _covers(event)}
     live = [event for event in events if (event.origin, event.seq) not in covered]
 
     inside = defaultdict(set)
     for cause, stays in _stays_by_cause(live).items():
-        # 2. One stay represents each car: a corrected one, or else the latest.
+        # 2. represents_car: One stay represents each car: a corrected one, or else the latest.
         car = max(stays)
-        # 3. An exit hides every earlier stay of its plate, even one that its node had not seen.
+        # 3. has_left: An exit hides every earlier stay of its plate, even one that it had not seen.
         came = _arrival(car, stays)
         has_left = any(left >= came for left in _exit_times(live, car.plate))
-        # 4. An event can also end a car by naming its cause. A removal spares a corrected car.
-        is_ended = cause in _causes_named_by(Exit, events)
+        # 4. is_ended: An event can end a car by naming its cause. A removal spares a corrected car.
         is_removed = cause in _causes_named_by(Removal, events) and not car.is_corrected
-        if not (has_left or is_ended or is_removed):
+        is_ended = cause in _causes_named_by(Exit, events) or is_removed
+        if not (has_left or is_ended):
             inside[car.plate].add(car.dot)
     return dict(inside)
 

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from parkingd.core.cars.list_matches import matches_of
 from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED
+from parkingd.core.events.records import Listed
 from parkingd.core.events.terms import NO_TERMS
 from parkingd.core.state.lot_state import LotState
 
@@ -26,7 +27,7 @@ def listing(plates: list[str]) -> PlateList:
     found = LotState().plate_list
     for seq, plate in enumerate(plates, 1):
         access = ACCESS_ALLOWED if seq % 2 else ACCESS_DENIED
-        found.add((seq, 1, seq, plate, access, None, "", ("", NO_TERMS)))
+        found.add(Listed(seq, 1, seq, plate, access, None, "", "", NO_TERMS))
     return found
 
 

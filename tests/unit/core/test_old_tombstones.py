@@ -10,9 +10,15 @@ from __future__ import annotations
 import pytest
 
 from parkingd.core.cars.old_tombstones import hidden_by
-from parkingd.core.cars.stays import FORGOTTEN_MAX, VERB_EXIT, Stays
+from parkingd.core.cars.request_retention import (
+    FORGOTTEN_MAX,
+    forget_requests,
+    load_requests,
+    retention_start,
+)
+from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import MATCHED_EXACT, Enter, Event, Exit, Removal
-from parkingd.core.events.records import Record, RequestEffect
+from parkingd.core.events.records import VERB_EXIT, Record, RequestEffect
 from parkingd.core.lot.roster import Roster
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
@@ -192,10 +198,10 @@ def test_requests_expire_oldest_first_in_slices_and_a_future_one_does_not_block_
     ahead = b"ahead".ljust(16)
     stays.requests = {ahead: RequestEffect(10**9, VERB_EXIT, "KA1", 1, 1)} | stays.requests
     last = len(ids) - 1
-    stays.forget_requests(last, latest=last)
+    forget_requests(stays, last, latest=last)
     assert len(stays.requests) == len(ids) + 2 - FORGOTTEN_MAX
     for _ in range(2):
-        stays.forget_requests(last, latest=last)
+        forget_requests(stays, last, latest=last)
     assert list(stays.requests) == [ids[-1], ahead]
     assert stays.unsaved.expired == ids[:-1]
 
@@ -204,7 +210,7 @@ def test_requests_expire_at_least_as_fast_as_they_arrive() -> None:
     stays = Stays()
     for time in range(3 * FORGOTTEN_MAX):
         stays.remember(time.to_bytes(16, "big"), RequestEffect(time, VERB_EXIT, "KA1", 1, time + 1))
-    stays.forget_requests(10**9, arrived=FORGOTTEN_MAX)
+    forget_requests(stays, 10**9, arrived=FORGOTTEN_MAX)
     assert len(stays.requests) == FORGOTTEN_MAX
 
 
@@ -220,9 +226,9 @@ def test_the_id_of_an_entry_expires_by_the_time_at_which_its_stay_ended(end) -> 
     state, ended = LotState(), from_ms(10**9)
     state.apply(Event(1, 1, from_ms(1), Enter("KA1", 1, REQUEST)))
     state.apply(Event(2, 1, ended, end))
-    state.stays.forget_requests(ended)
+    forget_requests(state.stays, ended)
     assert state.stays.request_effect(REQUEST) is not None
-    state.stays.forget_requests(ended + 1)
+    forget_requests(state.stays, ended + 1)
     assert state.stays.request_effect(REQUEST) is None
 
 
@@ -242,7 +248,7 @@ def test_loaded_requests_are_in_the_order_in_which_they_expire() -> None:
     ids = [left, removed, inside, exit_]
     effects = [stays.request_effect(it) for it in ids]
     stays.requests.clear()
-    stays.load_requests(ids, effects)
+    load_requests(stays, ids, effects)
     assert list(stays.requests) == [inside, removed, left, exit_]
-    starts = [stays.retention_start(*it) for it in stays.requests.items()]
+    starts = [retention_start(stays, *it) for it in stays.requests.items()]
     assert starts == [from_ms(it) for it in (3_000, 4_000, 5_000, 5_000)]

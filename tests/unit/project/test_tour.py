@@ -87,3 +87,11 @@ def test_nodes_run_every_function_of_the_tour():
     functions = {key for key, node in named.items() if isinstance(node, ast.FunctionDef)}
     assert functions
     assert functions - ran == set()
+
+
+def test_the_module_of_stays_begins_with_the_rules_of_the_specification():
+    specification = text_of(ROOT / "tests/sim/properties/specification.py")
+    rules = re.findall(r"# \d\. (\w+):", specification)
+    names = [name for name, _ in definitions(tree_of(ROOT / "parkingd/core/cars/stays.py"))]
+    assert len(rules) == 4
+    assert names[:4] == rules

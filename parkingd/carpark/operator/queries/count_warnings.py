@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from parkingd.core.cars.stays import OLDEST_MIN, stay_since_ms
+from parkingd.core.cars.stays import OLDEST_MIN
 from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.silent_exits import is_silent
+from parkingd.core.events.records import stay_since_ms
 from parkingd.core.lot.devices import IN
 from parkingd.core.lot.registers import CLOSED, COUNT, STAY_HOURS
 from parkingd.core.lot.timetables import PERSON, SiteTime

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
-from parkingd.core.cars.stays import Stays, stay_since_ms
+from parkingd.core.cars.stays import Stays
 from parkingd.core.count.replicated_facts import (
     COUNTED_NOTE,
     earlier_tombstones,
@@ -34,6 +34,7 @@ from parkingd.core.events.records import (
     shared_extra,
     stay_cause,
     stay_group,
+    stay_since_ms,
     time_of,
 )
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate

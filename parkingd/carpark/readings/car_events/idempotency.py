@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.cars.stays import VERB_REREAD
 from parkingd.core.events.erased import erased_key
-from parkingd.core.events.records import RequestEffect
+from parkingd.core.events.records import VERB_REREAD, RequestEffect
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState

@@ -15,14 +15,7 @@ from typing import Final, NamedTuple
 
 from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
 from parkingd.core.cars.rights import ticket_group
-from parkingd.core.cars.stays import (
-    VERB_EXIT,
-    VERB_REREAD,
-    Stays,
-    is_imported,
-    is_read_again,
-    stay_since_ms,
-)
+from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import (
     FLAG_IMPORTED,
     FLAG_REREAD,
@@ -33,12 +26,17 @@ from parkingd.core.events.kinds import (
     with_group,
 )
 from parkingd.core.events.records import (
+    VERB_EXIT,
+    VERB_REREAD,
     Stay,
     Tombstone,
     dot_of,
     effect_dot,
+    is_imported,
     is_of_removal,
+    is_read_again,
     stay_cause,
+    stay_since_ms,
     time_of,
 )
 from parkingd.core.time.hybrid import physical_ms

@@ -15,8 +15,7 @@ from typing import Final
 
 from parkingd.carpark.readings.car_events.plate_keys import key_of, readable_key
 from parkingd.core.cars.list_matches import matches_of, similar_blocked
-from parkingd.core.cars.stays import VERB_REREAD
-from parkingd.core.events.records import NO_EXTRA
+from parkingd.core.events.records import NO_EXTRA, VERB_REREAD
 from parkingd.core.lot.registers import NEAR_MATCH, OFF
 from parkingd.core.plates.normalization import (
     UNREADABLE,

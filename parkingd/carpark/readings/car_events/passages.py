@@ -30,8 +30,8 @@ from parkingd.carpark.readings.car_events.legs import (
     withdrawal_id,
 )
 from parkingd.carpark.readings.car_events.stand_ins import are_partners
-from parkingd.core.cars.stays import VERB_REREAD, Stays
-from parkingd.core.events.records import effect_dot
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import VERB_REREAD, effect_dot
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms

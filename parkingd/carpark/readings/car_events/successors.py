@@ -11,8 +11,15 @@ So the removal of a merge names its successor, in a note: see `removals.merge`.
 
 from __future__ import annotations
 
-from parkingd.core.cars.stays import Stays, is_corrected
-from parkingd.core.events.records import NOTE_PREFIX, Tombstone, dot_of, effect_dot, is_of_removal
+from parkingd.core.cars.stays import Stays
+from parkingd.core.events.records import (
+    NOTE_PREFIX,
+    Tombstone,
+    dot_of,
+    effect_dot,
+    is_corrected,
+    is_of_removal,
+)
 from parkingd.protocol.values import removals
 
 

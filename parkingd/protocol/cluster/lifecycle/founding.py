@@ -14,9 +14,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import cast
 
-from parkingd.core.cars.stays import stay_since_ms
 from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
-from parkingd.core.events.records import Stay, dot_of, stay_cause
+from parkingd.core.events.records import Stay, dot_of, stay_cause, stay_since_ms
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import founder_of, lot_id
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, THRESHOLD_KEYS

@@ -156,10 +156,10 @@ def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> 
     state.apply(
         ev.Event(1, 3, forgotten, ev.Setting(erasure_register(erased_key("KA314")), 1, None))
     )
-    state.erase_up_to_now()
+    state.erasures.extend(state.clock.last)
     assert "KA314" in repr(state.records()), "for this node it lies in the future"
     state.clock.mint(WALL_MS + 80_000)
-    state.erase_up_to_now()
+    state.erasures.extend(state.clock.last)
     assert "KA314" not in repr(state.records())
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from parkingd.carpark.readings.imports import BATCH_GAP_MS
-from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.records import stay_since_ms
 from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
 from parkingd.protocol.api.commands import Correct, ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS

@@ -7,7 +7,7 @@ from itertools import count, permutations
 import pytest
 
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS
-from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.records import stay_since_ms
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.other_plates import same_car, withhold

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.cars.request_retention import forget_requests
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
 from parkingd.protocol.api.list_arguments import ImportRow
@@ -351,5 +352,5 @@ def test_a_later_visit_does_not_delay_the_expiry_of_earlier_request_ids(stage: S
         began = from_ms(a.now.wall_ms)
         a.track("KA1", came)
         a.exit("KA1", left)
-    a.node.state.stays.forget_requests(began)
+    forget_requests(a.node.state.stays, began)
     assert list(a.node.state.stays.requests) == [came, left]

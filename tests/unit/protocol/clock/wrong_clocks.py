@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from parkingd.core.cars.stays import stay_since_ms
+from parkingd.core.events.records import stay_since_ms
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.node_warnings import Value, WarningKind
 from parkingd.protocol.api.outcomes import Entry
