@@ -1,1 +1,1 @@
-"""`Node`, the only entry point of the pure packages, and the wiring of its parts."""
+"""`Node`, the only entry point of the pure packages: a cluster with a car park on top."""

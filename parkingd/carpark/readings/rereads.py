@@ -95,7 +95,7 @@ class Rereads:
         may_miss_cars: Callable[[], bool],
     ) -> None:
         """Begin without readings. The callbacks are the methods of `Readiness` with the same
-        names."""
+        names; `Parking` adds one case to the last."""
         self._shared = shared
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events

@@ -1,0 +1,43 @@
+"""Groups the parts for cameras, barriers, other devices and machines."""
+
+from __future__ import annotations
+
+from parkingd.carpark.device_status.camera_warnings import CameraWarnings
+from parkingd.carpark.device_status.contacts import DeviceContacts
+from parkingd.carpark.device_status.endpoints import Endpoints
+from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.overview import DeviceOverview
+from parkingd.carpark.health.openings import Openings
+from parkingd.carpark.lanes.broadcasts import BroadcastTurns
+from parkingd.carpark.lanes.lanes import Lanes
+from parkingd.core.time.ids import Now
+from parkingd.node.cluster.cluster import Cluster
+from parkingd.protocol.context.alarm_registers import AlarmRegisters
+from parkingd.protocol.context.open_faults import OpenFaults
+
+
+class Equipment:
+    """Runs the lanes, and keeps what the nodes know of their devices and machines."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        shared, readiness = cluster.shared, cluster.readiness
+        self.exchange = exchange = ReportExchange(shared)
+        self.faults = OpenFaults(shared, AlarmRegisters(shared, readiness.may_mint_unprompted))
+        self.machines = Machines(shared, exchange, self.faults)
+        self.endpoints = Endpoints(shared, exchange, self.faults)
+        self.contacts = DeviceContacts(shared, exchange)
+        self.openings = Openings(shared, self.faults)
+        quality = self.contacts.quality
+        turns = BroadcastTurns(shared, cluster.gates, readiness.may_claim)
+        self.lanes = Lanes(
+            shared, self.endpoints, quality, self.openings, readiness.is_ready, turns
+        )
+        cameras = CameraWarnings(shared, exchange, self.machines, self.faults)
+        self.overview = DeviceOverview(shared, exchange, self.endpoints, cameras, quality)
+
+    def housekeep(self, now: Now) -> None:
+        """Check the devices, and then tell the members. Call this once a second."""
+        self.contacts.tick(now)
+        self.lanes.housekeep(now)
+        self.exchange.tick(now)
