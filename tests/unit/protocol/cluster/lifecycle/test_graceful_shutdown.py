@@ -43,7 +43,7 @@ def test_a_node_leaves_when_a_members_disk_covers_its_head() -> None:
     assert a.end.error is None
     (member,) = b.node.members
     assert member.state.value == "left"
-    assert member.final_seq == left.final_seq
+    assert {it.final_seq for it in a.has_sent(Goodbye)} == {left.final_seq}
     assert b.has_logged("member_left")
 
 
