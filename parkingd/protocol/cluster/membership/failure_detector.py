@@ -12,6 +12,7 @@ Each node decides for itself, and never copies a death from another node:
     dead -> alive       a message from the same incarnation, or a hello, arrives
     dead -> suspect     a claim of the same incarnation arrives, and the witnesses do not confirm
                         the death: it was declared while they were out of reach
+    any -> left         the member's goodbye arrives
 
 Witnesses are the other live members, except those of another lot.
 
@@ -179,6 +180,10 @@ class FailureDetector:
             self.beat_wanted = True
         member.refused_ms = now.mono_ms
         self._is_due = True
+
+    def on_goodbye(self, member: Member) -> None:
+        """Record that the member has left. That state is final for its incarnation."""
+        member.state = LEFT
 
     def on_claim(self, owner: str, incarnation: int) -> None:
         """Record that a claim to a gate has arrived. The node that made it may be running, although
