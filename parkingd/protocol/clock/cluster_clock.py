@@ -104,7 +104,7 @@ class ClusterClock:
         if not alive:
             return self._alone_ms(now, own_ms)
         for member in alive:
-            if not -spread_ms <= member.clock_offset_ms - own_ms <= spread_ms:
+            if not -spread_ms <= member.clock.offset_ms - own_ms <= spread_ms:
                 break
         else:
             self._agreed_ms = own_ms  # The usual case.
@@ -112,7 +112,7 @@ class ClusterClock:
         offset_ms, self.is_agreed = select_clock(
             Clock(own_ms, now.mono_ms - self._began_ms, self._is_own_unset(now)),
             [
-                Clock(m.clock_offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)
+                Clock(m.clock.offset_ms, m.beat * self._heartbeat_ms, m.is_clock_wrong)
                 for m in alive
             ],
             now_ms=now.mono_ms,
@@ -174,7 +174,7 @@ class ClusterClock:
     def _vouches(self, member: Member, offset_ms: int) -> bool:
         """Whether the member trusts its clock, and that clock has this offset. The member may have
         selected another cluster time than this node, or have just set its clock back."""
-        errors_ms = (abs(it - offset_ms) for it in member.possible_offsets_ms(None))
+        errors_ms = (abs(it - offset_ms) for it in member.clock.possible_offsets_ms(None))
         is_trusted = member.beat > 0 and not member.is_clock_wrong
         return is_trusted and max(errors_ms) <= self._spread_ms_max
 
@@ -240,7 +240,7 @@ class ClusterClock:
         confirmed_ms = min(cluster_time_ms, base_ms + now.mono_ms - since_ms)
         if not self.is_agreed:
             # Any of the clocks may be right. The earliest one expires nothing too soon.
-            shown_ms = [now.mono_ms + m.clock_offset_ms for m in self._members.alive()]
+            shown_ms = [now.mono_ms + m.clock.offset_ms for m in self._members.alive()]
             confirmed_ms = min([confirmed_ms, *(ms for ms in shown_ms if ms >= EARLIEST_MS)])
             self._base = now.mono_ms, confirmed_ms
         self._trusted.follow(now.mono_ms, cluster_time_ms, confirmed_ms)
@@ -262,7 +262,7 @@ class ClusterClock:
     def warnings(self, now: Now) -> list[NodeWarning]:
         """One warning for each node whose clock is too far from the cluster time."""
         offset_ms = self.offset_ms(now)
-        clocks = {member.name: member.clock_offset_ms for member in self._members.alive()}
+        clocks = {member.name: member.clock.offset_ms for member in self._members.alive()}
         clocks[self._name] = now.wall_ms - now.mono_ms
         return [
             WarningKind.CLOCK_SKEW.of(name=name, offset_s=round((clock_ms - offset_ms) / 1000))

@@ -65,7 +65,7 @@ def clock_offsets_s(daemon: DaemonView) -> tuple[tuple[str, float], ...]:
     """The node's estimate of how far each alive member's clock is ahead of its own."""
     own_ms = daemon.now.wall_ms - daemon.now.mono_ms
     return tuple(
-        (member.name, (member.clock_offset_ms - own_ms) / 1000)
+        (member.name, (member.clock.offset_ms - own_ms) / 1000)
         for member in daemon.node.members
         if member.state is MemberState.ALIVE
     )

@@ -86,7 +86,7 @@ class FailureDetector:
         self._quiet_until_ms = now.mono_ms + settings.pause_quiet_ms
         credit_ms = now.mono_ms - settings.heartbeat_ms
         for member in self._shared.members.all():
-            member.restart_clock_wait()
+            member.clock.restart_wait()
             if member.state in (ALIVE, SUSPECT):
                 member.last_heard_ms = max(member.last_heard_ms, credit_ms)
                 member.called_ms = 0

@@ -26,7 +26,7 @@ from parkingd.protocol.cluster.membership.outdated_nodes import OutdatedNodes
 from parkingd.protocol.cluster.membership.search_warnings import SearchWarnings
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE, NameConflicts
-from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, Member, Reach
+from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, ClockEstimate, Member, Reach
 from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import (
@@ -363,7 +363,7 @@ class Peering:
                 member.lot, has_changed = lot, True
             member.move(address, _pub_port_of(address, hello), now)
             member.last_heard_ms = now.mono_ms  # The next failure check updates its state.
-            member.sample_clock(hello.wall_ms, now)
+            member.clock.sample(hello.wall_ms, now)
         else:
             member = Member(
                 sender.name,
@@ -375,16 +375,16 @@ class Peering:
                 lot,
                 hello.ephemeral,
                 now.mono_ms,
-                self._first_clock_offset_ms(hello, now),
+                ClockEstimate(self._first_clock_offset_ms(hello, now)),
                 hello.level,
                 advertised=Address(hello.host, hello.port) if hello.host else None,
                 dials_out_only=hello.dials_out_only,
                 reach=Reach(now.mono_ms),
                 process=hello.process,
             )
-            if known is not None:  # The same machine, the same clock: see `Member.sample_clock`.
-                member.clock_offset_ms = known.clock_offset_ms
-                member.sample_clock(hello.wall_ms, now)
+            if known is not None:  # The same machine, the same clock: see `ClockEstimate.sample`.
+                member.clock.offset_ms = known.clock.offset_ms
+                member.clock.sample(hello.wall_ms, now)
                 replaced = known.incarnation, known.process
                 member.predecessors = (replaced, *known.predecessors)[:PREDECESSORS_MAX]
                 if known.replica == member.replica:

@@ -383,7 +383,7 @@ def test_two_backlogs_do_not_confirm_that_a_clock_was_set_back(delayed_by, first
     exit_request = request_of(99, RecordExit("KA1", 1, REQUEST), stage.mono_ms + 60_000, a.now)
     stage.post(a, b, 0, a.sender(a.route), exit_request)
     catch_up(9_000)
-    assert member(b, "a").clock_offset_ms == WALL_MS
+    assert member(b, "a").clock.offset_ms == WALL_MS
     assert b.shown("KA1") == {again}
 
 
