@@ -12,17 +12,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from parkingd.carpark.device_status.alarm_registers import tag
 from parkingd.carpark.device_status.contacts import RECURRING
 from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange
 from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.quality import UNMATCHED, UNREADABLE
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.api.node_warnings import NEW_VERSION, NOBODY, NodeWarning, WarningKind
-from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
 from parkingd.protocol.wire.messages import Quality
 

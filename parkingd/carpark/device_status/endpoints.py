@@ -15,6 +15,7 @@ from itertools import count
 from typing import Final
 
 from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange, by_device
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.states import EndpointState
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
 from parkingd.core.lot.metadata import LotMetadata
@@ -24,7 +25,6 @@ from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, 
 from parkingd.protocol.api.node_warnings import NEW_VERSION, NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 

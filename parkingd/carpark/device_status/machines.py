@@ -14,13 +14,13 @@ from typing import Final, NamedTuple, cast
 
 from parkingd.carpark.device_status.endpoints import MACHINE_SLOT
 from parkingd.carpark.device_status.exchange import ReportExchange
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.facts import ApiPort, KeepalivedAsked, MachineChecked, PortsProbed
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState

@@ -19,12 +19,12 @@ from parkingd.carpark.device_status.machines import (
     port_subject,
     with_role,
 )
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.carpark.health.risks import NO, UNKNOWN, Risk, mistake
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 
 POSTED_MS: Final = 3_600_000
 """A node counts as a receiver of a camera if it got a message within this time before the camera's

@@ -19,15 +19,15 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Final
 
+from parkingd.carpark.device_status.alarm_registers import tag
 from parkingd.carpark.device_status.endpoints import gate_subject
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.event_types import BARRIER_FAILED, NO_DECISION
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 
 FAILURES_MIN: Final = 3
 WINDOW_MS: Final = 3_600_000

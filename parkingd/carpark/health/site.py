@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.health.camera_routes import CameraRoutes
 from parkingd.carpark.health.failover import failover_verdict, machine_risks
@@ -19,7 +20,6 @@ from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import Verdict
 from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.context.open_faults import OpenFaults
 from parkingd.protocol.members import ALIVE
 
 SETTLE_MS: Final = 15_000

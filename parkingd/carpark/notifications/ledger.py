@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from typing import Final, NamedTuple
 
+from parkingd.carpark.device_status.alarm_registers import AlarmRegisters, tag
 from parkingd.core.lot.devices import Recipient
-from parkingd.protocol.context.alarm_registers import AlarmRegisters, tag
 
 _ENTRY: Final = re.compile(r"([A-Z2-7,]*);(\w*);([0-9]{1,11});([0-9]{1,11}) (.*)")
 

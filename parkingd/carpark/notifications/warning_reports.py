@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from parkingd.carpark.device_status.alarm_registers import tag
 from parkingd.protocol.api.node_warnings import KINDS, NOBODY, NodeWarning, Severity, WarningKind
-from parkingd.protocol.context.alarm_registers import tag
 from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import DeviceState

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
+from parkingd.carpark.device_status.alarm_registers import AlarmRegisters
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings
 from parkingd.carpark.device_status.contacts import DeviceContacts
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import ReportExchange
 from parkingd.carpark.device_status.machines import Machines
+from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.health.openings import Openings
 from parkingd.carpark.lanes.broadcasts import BroadcastTurns
 from parkingd.carpark.lanes.lanes import Lanes
 from parkingd.core.time.ids import Now
 from parkingd.node.cluster.cluster import Cluster
-from parkingd.protocol.context.alarm_registers import AlarmRegisters
-from parkingd.protocol.context.open_faults import OpenFaults
 
 
 class Equipment:

@@ -8,8 +8,8 @@ Times are cluster time.
 
 from __future__ import annotations
 
+from parkingd.carpark.device_status.alarm_registers import AlarmRegisters, tag
 from parkingd.core.time.ids import Now
-from parkingd.protocol.context.alarm_registers import AlarmRegisters, tag
 from parkingd.protocol.context.node_context import NodeContext
 
 
