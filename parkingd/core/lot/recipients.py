@@ -15,7 +15,7 @@ from parkingd.core.lot.devices import Recipient
 
 NOTIFY: Final = "notify."
 NOTIFIED: Final = "N"
-"""The key prefix of the registers that record notifications: see `context.alarm_registers`."""
+"""The key prefix of the registers that record notifications: see `alarm_registers`."""
 HEARTBEAT: Final = "heartbeat"
 """The kind of a recipient that gets a periodic HTTP request, and no messages."""
 RECIPIENTS_MAX: Final = 12
