@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import re
 import sys
 from pathlib import Path
@@ -13,36 +12,11 @@ from tests import ROOT
 from tests.support.markdown import text_of
 from tests.support.scripted import Stage
 from tests.support.source_names import tree_of
+from tests.support.tour import PAGE, STOPS, definitions, files_of, functions_to_read, to_read
 from tests.support.watching import enter
 from tests.unit.carpark.lanes.site import IN, Site
 
-PAGE = ROOT / "docs/internals/how-it-works.md"
-STOPS = text_of(PAGE).split("## The tour")[1].split("\n## ")[0].split("\n### ")[1:]
-
-
-def files_of(stop):
-    """The files that are linked below the heading of a stop."""
-    links = re.findall(r"\]\((.+?\.py)\)", stop.split("\n\n")[1])
-    return [(PAGE.parent / it).resolve() for it in links]
-
-
-def definitions(scope, prefix=""):
-    for node in scope.body:
-        if isinstance(node, ast.FunctionDef | ast.ClassDef):
-            yield prefix + node.name, node
-            yield from definitions(node, f"{prefix}{node.name}.")
-
-
-def to_read(stop):
-    """The definitions that the stop's paragraph "Read ..." names, by file and qualified name."""
-    defined = {(it, name): node for it in files_of(stop) for name, node in definitions(tree_of(it))}
-    (paragraph,) = (it for it in stop.split("\n\n") if it.startswith("Read "))
-    found = {}
-    for name in re.findall(r"`(.+?)`", paragraph):
-        keys = [key for key in defined if f".{key[1]}".endswith(f".{name}")]
-        assert len(keys) == 1, f"{name} names {len(keys)} definitions in the files of its stop"
-        found[keys[0]] = defined[keys[0]]
-    return found
+ADAPTERS = ("daemon", "storage")
 
 
 def test_the_stated_lengths_are_those_of_the_named_code():
@@ -60,6 +34,7 @@ def test_the_stated_lengths_are_those_of_the_named_code():
 def play_cars_and_faults():
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
+    a.track("ABC123", b"r" * 16)
     enter(a, "A1")
     b.exit("A1")
     stage.partition("c")
@@ -82,11 +57,11 @@ def test_nodes_run_every_function_of_the_tour():
     finally:
         sys.setprofile(None)
     ran = {(Path(it.co_filename).resolve(), it.co_qualname) for it in called}
-    # The first stop is the specification, which only tests run.
-    named = {key: node for stop in STOPS[1:] for key, node in to_read(stop).items()}
-    functions = {key for key, node in named.items() if isinstance(node, ast.FunctionDef)}
-    assert functions
-    assert functions - ran == set()
+    # Only tests run the specification. tests/daemon/test_tour_of_a_track.py covers the adapters.
+    functions = {key for stop in STOPS[1:] for key in functions_to_read(stop)}
+    pure = {(file, name) for file, name in functions if file.parent.name not in ADAPTERS}
+    assert pure
+    assert pure - ran == set()
 
 
 def test_the_module_of_stays_begins_with_the_rules_of_the_specification():
