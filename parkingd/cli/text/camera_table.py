@@ -7,14 +7,13 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
 
+from parkingd.cli.text.durations import format_age, format_interval
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 
 WIDTH: Final = 79
 NAME_WIDTH: Final = 16
 """The table cuts a name that a sender has chosen to this length."""
-
-_UNITS_S: Final = {"d": 86_400, "h": 3_600, "m": 60}
 
 
 def camera_cells(camera: Document, at: str) -> Document:
@@ -63,7 +62,8 @@ def camera_details(document: Document) -> Iterator[str]:
             "last car": ", ".join(filter(None, (cells["car"], camera["plate"]))),
             "last day": camera.get("cars") and _last_day(camera),
             "ignored": "; ".join(_ignored(camera, document["at"])),
-            "heartbeat": camera["heartbeat_s"] and f"every {_duration(camera['heartbeat_s'])}",
+            "heartbeat": camera["heartbeat_s"]
+            and f"every {format_interval(camera['heartbeat_s'])}",
             "clock": cells["clock"],
             "refusal": refusal and _refusal(camera, document["at"]),
             "hint": refusal and refusal["ongoing"] and refusal["hint"],
@@ -111,16 +111,8 @@ def _ago(time: str | None, at: str) -> str | None:
     if time is None:
         return None
     age = datetime.fromisoformat(at) - datetime.fromisoformat(time)
-    return f"{_duration(max(0, age.total_seconds()))} ago"
+    return f"{format_age(age.total_seconds())} ago"
 
 
 def _offset(seconds: float) -> str:
-    return f"{'-' if round(seconds) < 0 else '+'}{_duration(abs(seconds))}"
-
-
-def _duration(seconds: float) -> str:
-    """A duration in the largest unit that fits about twice: ``90s``, ``15m``, ``5h``."""
-    for unit, unit_s in _UNITS_S.items():
-        if seconds >= 1.9 * unit_s:
-            return f"{round(seconds / unit_s)}{unit}"
-    return f"{round(seconds)}s"
+    return f"{'-' if round(seconds) < 0 else '+'}{format_interval(abs(seconds))}"

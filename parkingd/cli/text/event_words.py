@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from parkingd.cli.text.durations import format_age as ago
 from parkingd.cli.text.times import local_time
 from parkingd.core.plates.normalization import differs_from_key
 from parkingd.formats.documents.document_values import ENVELOPE, rfc3339
@@ -58,12 +59,3 @@ def _format_value(value: object) -> str:
     if isinstance(value, bool):
         return "yes" if value else "no"
     return "" if value is None else printable(str(value))
-
-
-def ago(seconds: float) -> str:
-    """``7s``, ``12m``, ``3h``, ``4d``."""
-    whole = max(0, int(seconds))
-    for unit, size in (("d", 86_400), ("h", 3_600), ("m", 60)):
-        if whole >= size:
-            return f"{whole // size}{unit}"
-    return f"{whole}s"

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from parkingd.cli.text.event_words import ago
+from parkingd.cli.text.durations import format_age
 from parkingd.client.answers import Delivery, Replica, ReplicaList, Retained
 from parkingd.protocol.api.replica_outcomes import OLD_IDS, TOMBSTONES_COUNTED_MAX, ReplicaState
 
@@ -149,7 +149,7 @@ def age_words(age_s: float | None) -> str:
         return "-"
     if age_s < FRESH_S:
         return "now"
-    return f"{age_s:.1f}s ago" if age_s < 1 else f"{ago(age_s)} ago"
+    return f"{age_s:.1f}s ago" if age_s < 1 else f"{format_age(age_s)} ago"
 
 
 def origin_title(origin: str) -> str:

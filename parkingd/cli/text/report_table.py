@@ -6,6 +6,7 @@ from collections import Counter
 from datetime import datetime
 from typing import Final
 
+from parkingd.cli.text.durations import format_length
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 
@@ -46,14 +47,6 @@ def _period(begins: str, form: str, is_repeated: bool) -> str:
 def _cell(column: str, value: int | None) -> str:
     if value is None:
         return "-"
-    return _duration(value) if column.endswith("_s") else str(value)
-
-
-def _duration(seconds: int) -> str:
-    """``45s``, ``12m``, ``3h 05m``, ``2d 04h``."""
-    if seconds < 60:
-        return f"{seconds}s"
-    hours, minutes = divmod((seconds + 30) // 60, 60)
-    if hours >= 24:
-        return f"{hours // 24}d {hours % 24:02}h"
-    return f"{hours}h {minutes:02}m" if hours else f"{minutes}m"
+    if not column.endswith("_s"):
+        return str(value)
+    return format_length(value if value < 60 else value + 30)  # Rounds to the nearest minute.

@@ -152,11 +152,11 @@ def test_a_table_has_weekdays_durations_and_totals() -> None:
     rows = [period.row() for period in periods]
     report = {"kind": "Report", "by": HOUR, "items": rows, "total": total_row(periods)}
     assert list(as_table(report, colour=False)) == [
-        "HOUR                        ENTRIES  EXITS  DENIED  PEAK  MEAN STAY",
-        "Sun 2026-10-25 02:00 +0200        3      1       0     3        40s",
-        "Sun 2026-10-25 02:00 +0100        0      2       0     2     1h 05m",
-        "Sun 2026-10-25 03:00              0      0       0     0          -",
-        "total                             3      3       0     3        44m",
+        "HOUR                        ENTRIES  EXITS  DENIED  PEAK   MEAN STAY",
+        "Sun 2026-10-25 02:00 +0200        3      1       0     3        40 s",
+        "Sun 2026-10-25 02:00 +0100        0      2       0     2  1 h 05 min",
+        "Sun 2026-10-25 03:00              0      0       0     0           -",
+        "total                             3      3       0     3      44 min",
     ]
 
 
