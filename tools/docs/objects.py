@@ -1,7 +1,8 @@
 """Generates the JSON reference: one fixed example of every kind of object.
 
 The responses come from the stand-in node of the unit tests. The page therefore also serves as a
-golden file of the JSON interface: a renamed field shows up as a difference.
+golden file of the JSON interface: a renamed field shows up as a difference. Only the status is the
+recorded output of a real daemon, because its fields must make sense together.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ import json
 import re
 import textwrap
 from collections.abc import Iterator
+from pathlib import Path
 
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_document
@@ -19,6 +21,10 @@ from tests.support.control_fake import FakeNode
 from tests.support.rows import ROW_PLATE
 from tests.support.sample_requests import GOOD
 from tools.docs.reference import WIDTH
+
+STATUS: Document = json.loads(Path(__file__).with_name("status.json").read_text("utf-8"))
+"""The output of ``parkingd-ctl status --json``, without ``lot`` and the four common fields. The
+node was started with ``--spaces 120``, and has joined a lot of 100 spaces."""
 
 _REFUSAL = Failure("unknown_gate", "the lot has 4 gates, not 9", "parkingd-ctl gates lists them")
 
@@ -61,7 +67,7 @@ def kinds() -> str:
     for kind in sorted(found):
         commands = ", ".join(f"`{verb}`" for verb in dict.fromkeys(verbs[kind]))
         asked = _ASKED.get(kind, commands)
-        body = {key: it for key, it in found[kind].items() if (kind, key) != ("Status", "lot")}
+        body = STATUS if kind == "Status" else found[kind]
         lines += ["", f"## {kind}", "", f"From {asked}:", "", "```json", _example(body), "```"]
     return "\n".join(lines).lstrip("\n")
 

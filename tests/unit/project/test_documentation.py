@@ -23,6 +23,9 @@ from parkingd.cli.text.flag_parser import as_text
 from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.formats.control.control_wire import CONTROL_VERSION
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.commands import ReadStatus
+from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.disk.data_dir import IDENTITY_FORMAT
 from parkingd.storage.state.database_format import FORMAT
@@ -30,6 +33,8 @@ from tests import ROOT
 from tests.support.certificates import make_certificate
 from tests.support.markdown import FENCE, MANUAL, blocks, inline, shell_lines, text_of, words
 from tests.support.programs import program_or_skip
+from tests.support.scripted import Box
+from tools.docs.objects import STATUS
 from tools.docs.pages import MADE
 from tools.docs.shell import calls
 
@@ -191,6 +196,21 @@ def test_the_configuration_that_the_reference_shows_can_be_loaded(tmp_path: Path
 def test_generated_files_are_current(path: str) -> None:
     """If this fails, run `python -m tools.docs`."""
     assert text_of(ROOT / path) == MADE[path](), "not current: run python -m tools.docs"
+
+
+def field_names(value: object) -> object:
+    """The keys of a JSON value at every depth. The first item of a list stands for all."""
+    if isinstance(value, dict):
+        return {key: field_names(it) for key, it in value.items()}
+    return field_names(value[0]) if isinstance(value, list | tuple) and value else None
+
+
+def test_the_recorded_status_has_the_fields_of_a_current_node(pair: tuple[Box, Box]) -> None:
+    """If this fails, record tools/docs/status.json again."""
+    _, current = to_document(pair[0].ask(ReadStatus(), Status))
+    del current["lot"]
+    current["counters"] = STATUS["counters"]  # A counter appears with its first increase.
+    assert field_names(STATUS) == field_names(current)
 
 
 def test_the_index_links_every_page() -> None:
