@@ -1,4 +1,5 @@
-"""Nothing that an attendant can do in the office closes the way back to the previous release.
+"""Nothing that an attendant can do in the office writes a setting of the newest guarded level, and
+so closes the way back to the release before that level.
 
 The requests are derived from the API's table of paths, roles and arguments. So a new verb or
 argument is tried too, and fails the test until it has a valid sample.
@@ -16,8 +17,7 @@ from typing import Final
 import pytest
 
 from parkingd.core.lot.access import ATTENDANT
-from parkingd.core.lot.guarded_levels import GUARDED_LEVELS
-from parkingd.core.lot.levels import LEVEL_MIN
+from parkingd.core.lot.guarded_levels import GUARDED_LEVELS, NEWEST_GUARDED_LEVEL
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.web.api.arguments import Parameter, parameters_of
 from parkingd.web.api.service import PATHS
@@ -99,11 +99,11 @@ def bodies_of(path: str) -> Iterator[dict[str, object]]:
 
 
 def keeps_the_way_back(daemon: Daemon, backup: Path) -> bool:
-    """Whether the previous release opens the database."""
+    """Whether the release before the newest guarded level opens the database."""
     daemon.read("backup", backup)
     database_format = int.from_bytes(backup.read_bytes()[60:64], "big")
     backup.unlink()
-    return database_format <= GUARDED_LEVELS[LEVEL_MIN].database_format
+    return database_format < GUARDED_LEVELS[NEWEST_GUARDED_LEVEL].database_format
 
 
 @pytest.fixture

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from parkingd.core.events.kinds import Setting
-from parkingd.core.lot.guarded_levels import GUARDED_LEVELS, guarded_mode
-from parkingd.core.lot.levels import LEVEL_MIN, PREVIOUS_RELEASE, level_of
+from parkingd.core.lot.guarded_levels import GUARDED_LEVELS, NEWEST_GUARDED_LEVEL, guarded_mode
+from parkingd.core.lot.levels import level_of
 from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
@@ -36,15 +36,16 @@ def require_level(shared: NodeContext, level: int, now: Now) -> Failure | None:
 
 
 def way_back_warnings(shared: NodeContext, level: int) -> tuple[str, ...]:
-    """The warning for the first setting that the previous release cannot use. Call this before
+    """The warning for the first setting of the newest guarded level. Call this before
     `require_level`."""
-    if not shared.replica.state.metadata.needed_level <= LEVEL_MIN < level:
+    if level < NEWEST_GUARDED_LEVEL or shared.replica.state.metadata.needed_level >= level:
         return ()
+    version = GUARDED_LEVELS[level].version_before
     text = (
-        f"version {PREVIOUS_RELEASE} does not know this setting, so from now on the car park can"
+        f"version {version} does not know this setting, so from now on the car park can"
         " go back to that version only from an earlier backup"
     )
-    return (Coded(text, "way_back_closed", version=PREVIOUS_RELEASE),)
+    return (Coded(text, "way_back_closed", version=version),)
 
 
 def keep_guard(shared: NodeContext, may_mint: Callable[[Now], bool], now: Now) -> None:

@@ -8,7 +8,7 @@ from parkingd.core.events.kinds import Enter, Event, Exit, Setting
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.lot.guarded_levels import LEVEL_OF_HOLIDAYS, LEVEL_OF_TIMETABLES
-from parkingd.core.lot.levels import LEVEL, LEVEL_MIN, level_key
+from parkingd.core.lot.levels import LEVEL, level_key
 from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.core.remarks import code_of
 from parkingd.protocol.api.commands import (
@@ -142,13 +142,14 @@ def test_holidays_and_rows_wait_for_the_upgrade_and_then_close_the_way_back(
 ) -> None:
     a, b = Stage().found("a", "b")
     (member,) = a.node._shared.members.alive()
-    member.level = LEVEL_MIN
+    member.level = LEVEL_OF_TIMETABLES
     assert a.ask(NEW[1], Change).warnings == ()
     assert "needs version 0.7.0 on b" in a.ask(command, Failure).reason
     assert (_stored(a, "admission"), _ask(a, ReadLot()).needs_version) == ("local+level6", "0.6.0")
 
     member.level = LEVEL
-    assert a.ask(command, Change).warnings[0].code == "way_back_closed"
+    warning = a.ask(command, Change).warnings[0]
+    assert (warning.code, warning.values) == ("way_back_closed", {"version": "0.6.0"})
     assert "way_back_closed" not in map(code_of, a.ask(command, Change).warnings)
     a.ask(NEW[2], Change)  # A setting of a lower level does not lower the guard.
     a.stage.pass_ms(2_000)
@@ -159,7 +160,7 @@ def test_holidays_and_rows_wait_for_the_upgrade_and_then_close_the_way_back(
         assert max(it.needed_level for it in box.batches) == LEVEL_OF_HOLIDAYS
 
     assert not warns(a, WarningKind.MEMBER_NEEDS_UPGRADE)
-    member.level = LEVEL_MIN
+    member.level = LEVEL_OF_TIMETABLES
     wait_until(a.stage, lambda: warns(a, WarningKind.MEMBER_NEEDS_UPGRADE, name="b"))
 
 
