@@ -17,7 +17,7 @@ from tests.sim.nightly.nights import Keeper
 from tests.sim.nightly.versions import OTHER_DATES, Version
 from tests.system.upgrade.release import unpack
 
-RELEASES = ("0.5.0", "0.6.0")
+RELEASES = ("0.5.0", "0.6.0", "0.7.0")
 TREE = "tree"
 
 

@@ -4,10 +4,11 @@ import json
 import os
 import re
 import signal
+import sqlite3
 import subprocess
 import sys
 import threading
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from itertools import count
 from pathlib import Path
@@ -59,8 +60,10 @@ def gary(tmp_path_factory):
 
 
 @contextmanager
-def started(script, *words, daemon=None):
-    environment = os.environ | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+def started(script, *words, daemon=None, **variables):
+    environment = (
+        os.environ | variables | {"PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
+    )
     if daemon is not None:
         environment["PARKINGD_CONTROL"] = f"ipc://{daemon.control}"
     command = [sys.executable, script] if script.suffix == ".py" else [script]
@@ -122,7 +125,7 @@ def test_the_shell_camera_admits_a_car(script, gary):
     check_camera(script, gary)
 
 
-@shipped("camera.py", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"])
+@shipped("camera.py", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"])
 def test_the_python_camera_admits_a_car(script, gary):
     check_camera(script, gary)
 
@@ -171,7 +174,7 @@ def test_the_bridge_publishes_an_event(script, gary, tmp_path):
     assert json.loads(dict(broker.messages)["parkingd/gary/admitted"])["plate"] == "FIRST1"
 
 
-@shipped("relay.py", ["0.3.0", "0.4.0", "0.5.0", "0.6.0", TODAY])
+@shipped("relay.py", ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", TODAY])
 def test_the_relay_prints_a_pulse(script):
     with started(script, str(port := free_port())) as relay:
         assert relay.stdout.readline() == f"listening on 127.0.0.1:{port}\n"
@@ -180,3 +183,28 @@ def test_the_relay_prints_a_pulse(script):
         assert "relay 0 is on for 1 s" in relay.stdout.readline()
         relay.send_signal(signal.SIGINT)
         assert relay.wait(TIMEOUT_S) == 0
+
+
+@shipped("booking_sync.py", ["0.7.0"])
+def test_the_booking_script_books_and_cancels(script, gary, tmp_path):
+    file = tmp_path / "bookings.csv"
+    for plate in ("KAPI314", "MXY987"):
+        file.write_text(f"plate,from,until\n{plate},2091-06-05T14:00Z,2091-06-07T11:00Z\n")
+        output(script, "hotel", file, daemon=gary)
+        listed = [(it["plate"], it["group"]) for it in gary.read("list")["items"]]
+        assert listed == [(plate, "hotel")]
+
+
+@shipped("mirror.py", ["0.7.0"])
+def test_the_mirror_copies_an_entry_and_an_exit(script, cluster, tmp_path):
+    node, file = cluster.start("larry", "--api", "127.0.0.1:0"), tmp_path / "passages.db"
+    token = node.read("token", "add", "mirror", "read")["token"]
+    node.read("track", "ABC123", 1)
+    node.read("exit", "ABC123", 2)
+
+    def passages():
+        with closing(sqlite3.connect(file)) as db, suppress(sqlite3.OperationalError):
+            return db.execute("SELECT direction, gate, plate FROM passages ORDER BY 1").fetchall()
+
+    with started(script, file, f"http://{node.address('api')}", TOKEN=token):
+        until(lambda: passages() == [("in", 1, "ABC123"), ("out", 2, "ABC123")], "both passages")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from itertools import accumulate
 from pathlib import Path
@@ -182,6 +183,22 @@ ADDED_IN_060: Final = (
     "list remove --expired",
     "search P17",
 )
+ADDED_IN_070: Final = (
+    "set holidays 2099-01-01,2099-12-24..2099-12-26",
+    "gate close 3 --hours 'mon-fri 0-24; sat,sun 0-24'",
+    "set admit known --hours 'mon-fri 0-24; sat,sun 0-24'",
+    "gates",
+    "lot",
+    "settings",
+    "set admit all",
+    "set holidays none",
+    "list add BOOKED1 --only-group hotel --from 2091-06-05 --until 2091-06-07",
+    "list",
+    "list remove BOOKED1 --only-group hotel --from 2091-06-05",
+    "notify add phone json://127.0.0.1:1/phone --waiting --only-plates",
+    "notify",
+    "notify remove phone",
+)
 LAST: Final = (
     "track LOGGED1 1",
     "correct LOGGED1 LOGGED2",
@@ -202,6 +219,7 @@ ADDED_IN: Final = {
     "0.4.0": ADDED_IN_040,
     "0.5.0": ADDED_IN_050,
     "0.6.0": ADDED_IN_060,
+    "0.7.0": ADDED_IN_070,
 }
 ASKED_OF: Final = {
     version: (*commands, *LAST)
@@ -214,6 +232,7 @@ COMMAND_TABLES: Final = {
     "0.4.0": "parkingd.cli.grammar.commands",
     "0.5.0": "parkingd.cli.grammar.commands",
     "0.6.0": "parkingd.cli.grammar.commands",
+    "0.7.0": "parkingd.cli.grammar.commands",
 }
 """Version -> the module that has its ``COMMANDS``."""
 
@@ -237,7 +256,7 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
             if words == LAST[0]:
                 second.end()
                 until(lambda: "dead" in states(first), "the death of second is seen")
-            typed = words.replace(f":{PORT}", f":{port}").replace(FILES, str(root)).split()
+            typed = shlex.split(words.replace(f":{PORT}", f":{port}").replace(FILES, str(root)))
             if words in DRAWN:
                 said[f"{number}. {words}"] = Response(ctl.ask(first, *typed).status, "", "")
                 continue

@@ -18,7 +18,7 @@ from tools.bench.figures import Figure, Unavailable
 from tools.bench.processes import Lot
 
 SEED: Final = 0
-NEAR_MATCH: Final = {None: "damaged", "0.6.0": "damaged"}
+NEAR_MATCH: Final = {None: "damaged", "0.6.0": "damaged", "0.7.0": "damaged"}
 """Release -> the setting that its manual recommends. None is the working tree."""
 FAULT_LEAD_S: Final = 0.2
 """A part fails or returns this long before the driver of the same second."""
