@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from parkingd.cli.top.model import Moment, Polled
+from parkingd.cli.top.model import Moment, Polled, Replicated
+from parkingd.cli.top.reading import read
+from parkingd.client.answers import ReplicaList
 from parkingd.formats.documents.document_values import envelope
 
 NOON_MS = 1_785_585_600_000
@@ -33,3 +35,11 @@ def polled(second: float, inside: int = 0, incarnation: int = 1, **more: Any) ->
         envelope("MemberList", "gary", at_ms, members),
         envelope("GateList", "gary", at_ms, {"items": []}),
     )
+
+
+def replicated(at: Moment, **checksums: str) -> Replicated:
+    """Gary's answer to `replicas`. Each named node has all events, and the given checksum."""
+    row = {"member_state": "alive", "state": "current", "age_s": 0.0, "vector": {"gary": 1}}
+    items = [row | {"name": name, "replica": name, "root": it} for name, it in checksums.items()]
+    document = envelope("ReplicaList", "gary", at.wall_ms, {"items": items, "origins": ["gary"]})
+    return Replicated(at, read(ReplicaList, document))

@@ -9,10 +9,9 @@ import pytest
 from parkingd.cli.top.concerns import CHECKSUMS_GRACE_S, GRACE_S
 from parkingd.cli.top.header import header
 from parkingd.cli.top.layout import HEIGHT_MIN, WIDTH_MIN, Size, compose
-from parkingd.cli.top.model import Compared, Message, Model, after
-from parkingd.cli.top.replicas import replicas
+from parkingd.cli.top.model import Message, Model, after
 from parkingd.cli.top.ui import Ui
-from tests.unit.cli.top.polls import moment, polled
+from tests.unit.cli.top.polls import moment, polled, replicated
 
 
 def folded(*messages: Message) -> Model:
@@ -25,11 +24,6 @@ def folded(*messages: Message) -> Model:
 def first_line(model: Model) -> str:
     assert model.polled is not None
     return header(model, Ui(), 100, model.polled)[0].plain
-
-
-def compared(second: float, *checksums: str) -> Compared:
-    items = [{"root": checksum, "nodes": [f"n{at}"]} for at, checksum in enumerate(checksums)]
-    return Compared(moment(second), {"node": "n0", "items": items})
 
 
 def silent(second: float, silent_s: float) -> Message:
@@ -92,13 +86,11 @@ def test_a_concern_that_was_there_before_the_dashboard_is_as_old_as_the_daemon()
 
 
 def test_briefly_differing_checksums_are_not_a_concern() -> None:
-    model = folded(polled(1), compared(1, "a", "b"), polled(CHECKSUMS_GRACE_S))
+    model = folded(polled(1), replicated(moment(1), gary="a", joe="b"), polled(CHECKSUMS_GRACE_S))
     assert "all is well" in first_line(model)
-    assert replicas(model, Ui(), 60, moment(0)).summary == "syncing"
     later = after(model, polled(1 + CHECKSUMS_GRACE_S))
     assert "DEGRADED" in first_line(later)
-    assert replicas(later, Ui(), 60, moment(0)).summary == "not all equal"
-    equal = after(model, compared(CHECKSUMS_GRACE_S, "a"))
+    equal = after(model, replicated(moment(CHECKSUMS_GRACE_S), gary="a", joe="a"))
     assert "all is well" in first_line(after(equal, polled(1 + CHECKSUMS_GRACE_S)))
 
 

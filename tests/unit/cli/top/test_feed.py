@@ -48,7 +48,7 @@ class ScriptedDaemon(StandIn):
         self.has_stream = True
         self.stays: list[list[object]] | None = None
         """The stays to list; None: the daemon cannot list the longest stays."""
-        self.replicas: dict[str, Any] | None = None
+        self.replicas: dict[str, Any] | None = {"items": [{"name": "gary", "state": "current"}]}
         """The answer of `replicas`; None: the daemon lacks that verb."""
         self.refused: set[str] = set()
         self.silent: set[str] = set()
@@ -187,21 +187,23 @@ def follows(after: int) -> dict[str, int]:
 def test_status_and_checksums_are_polled_repeatedly(path: Path) -> None:
     with scripted(path), listening(path) as listener:
         until(listener.heard(Polled, 3))
-        until(listener.heard(Compared))
+        until(listener.heard(Replicated, 2))
         assert listener.woken.is_set()
         assert listener.model.node == "gary"
         assert [gate.owner for gate in listener.model.gates] == ["gary"]
 
 
 def test_a_daemon_without_the_verb_replicas_is_asked_for_it_once(path: Path) -> None:
-    with scripted(path) as daemon, listening(path) as listener:
-        until(listener.heard(Compared, 2))
+    with scripted(path) as daemon:
+        daemon.replicas = None
+        with listening(path) as listener:
+            until(listener.heard(Compared, 2))
         assert [verb for verb, _ in daemon.asked].count("replicas") == 1
 
 
 def test_an_event_triggers_a_request_for_the_replicas(path: Path) -> None:
     with scripted(path) as daemon:
-        daemon.replicas = {"items": [{"name": "gary", "state": "current"}]}
+        assert daemon.replicas is not None
         with listening(path, interval_s=3_600) as listener:
             until(listener.heard(Replicated))
             until(listener.heard(EventPage))
@@ -347,12 +349,12 @@ def test_an_unresponsive_daemon_does_not_count_as_disconnected(path: Path) -> No
         assert not any(isinstance(each, Lost) for each in listener.messages)
 
 
-def test_a_slow_digest_does_not_delay_polls(path: Path) -> None:
+def test_a_slow_comparison_does_not_delay_polls(path: Path) -> None:
     with scripted(path) as daemon:
-        daemon.silent.add("digest")
+        daemon.silent.add("replicas")
         with listening(path) as listener:
             until(listener.heard(Polled, 5))
-            assert not any(isinstance(each, Compared) for each in listener.messages)
+            assert not any(isinstance(each, Replicated) for each in listener.messages)
 
 
 def test_an_exception_in_a_thread_is_raised_by_take(path: Path) -> None:

@@ -24,7 +24,7 @@ from parkingd.client import answers
 from parkingd.client.answers import GateList, Majority, MemberList, Status, answer_of
 from parkingd.formats.documents.document_values import Document, rfc3339
 from tests.support.sample_documents import SHOWN
-from tests.unit.cli.top.polls import NOON_MS, moment, polled
+from tests.unit.cli.top.polls import NOON_MS, moment, polled, replicated
 
 
 def event_page(second: float, *events: tuple[int, str, str, int], missed: int = 0) -> EventPage:
@@ -229,15 +229,7 @@ def test_text_that_would_move_the_cursor_is_escaped() -> None:
 
 
 def test_the_largest_group_comes_first_and_ties_favour_the_connected_node() -> None:
-    document: Document = {
-        "node": "gary",
-        "items": [
-            {"root": "a", "nodes": ["joe"]},
-            {"root": "b", "nodes": ["gary"]},
-            {"root": "c", "nodes": ["x", "y"]},
-        ],
-    }
-    model = folded(Compared(moment(0), document))
+    model = folded(replicated(moment(0), joe="a", gary="b", x="c", y="c"))
     assert [group.root for group in model.groups] == ["c", "b", "a"]
     assert model.checksum_of("joe") == "a"
     assert model.checksum_of("nobody") is None

@@ -22,7 +22,7 @@ from parkingd.cli.top.layout import (
     distribute,
     natural_height,
 )
-from parkingd.cli.top.model import Compared, EventPage, Lost, Model, Moment, NoEventStream, after
+from parkingd.cli.top.model import EventPage, Lost, Model, Moment, NoEventStream, after
 from parkingd.cli.top.panels import clock
 from parkingd.cli.top.reading import Traffic, read
 from parkingd.cli.top.ui import Panel, Ui
@@ -36,6 +36,7 @@ from parkingd.client.answers import (
     Thresholds,
 )
 from tests.unit.cli.top.frames import SMALL, drawn, text
+from tests.unit.cli.top.polls import replicated
 
 SIZES = [Size(80, 24), Size(100, 32), Size(120, 36), Size(200, 60), Size(WIDTH_MIN, HEIGHT_MIN)]
 QUIET = read(
@@ -50,9 +51,7 @@ def quiet() -> Model:
     )
     gates = tuple(replace(gate, state="served", target=None) for gate in demo_model().gates)
     model = replace(demo_model(), lot=QUIET, status_concerns=(), members=members, gates=gates)
-    return after(
-        model, Compared(NOW, {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary"]}]})
-    )
+    return after(model, replicated(NOW, **{it.name: "ab" * 16 for it in members}))
 
 
 def many_gates(count: int) -> Model:

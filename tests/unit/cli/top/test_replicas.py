@@ -10,11 +10,12 @@ from typing import Any
 import pytest
 
 from parkingd.cli.text.render import as_table, as_tsv
-from parkingd.cli.top.concerns import Concern
+from parkingd.cli.top.concerns import CHECKSUMS_GRACE_S, Concern
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.layout import Size
 from parkingd.cli.top.model import Compared, Lost, Model, Replicated, after
 from parkingd.cli.top.reading import read
+from parkingd.cli.top.replicas import replicas
 from parkingd.cli.top.sides import Side, combined
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import ReplicaList, Status
@@ -156,6 +157,14 @@ def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
     lines = words(after(demo_model(), Compared(NOW, digest)))
     assert "3 equal abababab gary, harry, larry" in lines
     assert "gary is too old to show version vectors" in lines
+
+
+def test_the_differing_checksums_of_an_older_daemon_count_as_syncing_at_first() -> None:
+    items = [{"root": "a", "nodes": ["gary"]}, {"root": "b", "nodes": ["joe"]}]
+    model = after(after(Model(), polled(1)), Compared(moment(1), {"node": "gary", "items": items}))
+    for extra_s, summary in enumerate(("syncing", "not all equal")):
+        later = after(model, polled(CHECKSUMS_GRACE_S + extra_s))
+        assert replicas(later, Ui(), 60, moment(0)).summary == summary
 
 
 TRIO = ["gary", "harry", "larry"]
