@@ -16,13 +16,12 @@ from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import Command, ForgetMember, Leave, Track
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.wire.messages import Sender
 from tests.sim.faults.clones import Clones
 from tests.sim.faults.disk_faults import DiskFaults
 from tests.sim.faults.kinds import FAST_CLOCKS_MS, SLOW_CLOCKS_MS
 from tests.sim.faults.links import Links
 from tests.sim.faults.stalls import Stalls
-from tests.support.old_messages import forgotten_refusal
+from tests.support.twins import twin_hello
 
 if TYPE_CHECKING:
     from tests.sim.engine.cluster import Cluster
@@ -74,7 +73,7 @@ class Nemesis:
             "running_clone": self.clones.copy_disk,
             "jump": self._jump,
             "jump_all": partial(self._jump, count=cluster.options.nodes),
-            "new_id": self._refuse_id,
+            "new_id": self._duplicate_id,
         }
 
     def begin(self) -> None:
@@ -290,13 +289,12 @@ class Nemesis:
 
     # --- clocks ----------------------------------------------------------------------------------
 
-    def _refuse_id(self, rng: random.Random) -> None:
-        """Notify a node that its replica id was decommissioned, as a 0.1.0 member does."""
+    def _duplicate_id(self, rng: random.Random) -> None:
+        """Show a node that another one runs with its replica id, so that it takes a new id."""
         machine = rng.choice(self.cluster.machines)
         if machine.node is not None:
-            self.cluster.deliver(
-                machine, Sender("old", 1, 1, None), forgotten_refusal(machine.replica, ())
-            )
+            wall_ms = machine.clock.now(self.cluster.time_ms).wall_ms
+            self.cluster.deliver(machine, *twin_hello(machine.replica, wall_ms))
 
     def _jump(self, rng: random.Random, count: int = 1) -> None:
         error_ms = rng.choice(SLOW_CLOCKS_MS + FAST_CLOCKS_MS)

@@ -11,7 +11,6 @@ from parkingd.protocol.values import past as past
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
-from tests.support.old_messages import forgotten_refusal
 
 REPLICA = 0x1122334455667788
 OTHER = 0x99AABBCCDDEEFF00
@@ -149,7 +148,7 @@ LATER: dict[str, msg.Message] = {
         msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5), 8, WALL_MS, announced="north"
     ),
     "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
-    "message/Refused/held": forgotten_refusal(REPLICA, CONTEXT),
+    "message/Refused/held": msg.Refused("fenced", f"{REPLICA:016x}", CONTEXT),
     "message/EnterAsk/wall": msg.EnterAsk(
         15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary"), WALL_MS
     ),

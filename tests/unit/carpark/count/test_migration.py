@@ -65,7 +65,7 @@ def test_a_loop_keeps_its_limit_and_a_holder_beyond_it_counts_for_a_day(old_lot)
     assert lot.after() == 3
 
 
-def test_a_lot_that_the_previous_release_has_opened_briefly_keeps_that_count(old_lot):
+def test_a_lot_that_version_0_5_0_has_opened_briefly_keeps_that_count(old_lot):
     lot = old_lot(LOOP_OUT)
     lot.come(*PLATES)
     assert lot.after(days=2) == 0

@@ -157,14 +157,19 @@ def test_the_link_is_slow(lane: Lane, delay_ms: int, has_equal_ids: bool) -> Non
     lane.check(2, counts_pulses=not has_equal_ids)
 
 
-def test_an_owner_of_the_previous_release_announces_only_by_its_readings(lane: Lane) -> None:
+@pytest.mark.parametrize("camera", [IN, OUT, STREET])
+@pytest.mark.parametrize(("device", "reread_s"), [("tag", 10), ("tag", 0), ("unreadable", 10)])
+def test_the_decision_of_the_owner_stands_in_for_its_lost_announcement(
+    device: str, reread_s: int, camera: str
+) -> None:
+    lane = Lane(device, camera, reread_s)
     lane.stage.holds = (ApproachSeen,)
     lane.deliver(1, lane.site.boxes)
     for packet in lane.stage.waiting(ApproachSeen):
         lane.stage.packets.remove(packet)
-        if packet.message.camera:
+        if not packet.message.announced:
             target = lane.stage.boxes[packet.target]
-            target.receive(packet.sender, packet.message._replace(announced=""))
+            target.receive(packet.sender, packet.message)
     lane.stage.release()
     lane.check(1)
 

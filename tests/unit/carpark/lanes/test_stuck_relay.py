@@ -33,7 +33,7 @@ class Lane:
         self.cut_off: set[str] = set()
         """The nodes that do not reach the relay."""
         self.blind: set[str] = set()
-        """The nodes that ignore the output, as version 0.6.0 does."""
+        """The nodes whose reads do not report the output."""
         self.pulses = self.reads = self._on_until_ms = 0
         self.has_warned = False
         self._own_ms, self._cars = own_ms, count(1)
@@ -148,7 +148,7 @@ def test_a_hold_and_the_seconds_after_it_are_no_warning_and_cost_no_reads() -> N
     assert not lane.has_warned
 
 
-def test_the_pulses_of_an_owner_that_ignores_the_output_explain_it() -> None:
+def test_the_pulses_of_an_owner_that_cannot_read_the_output_explain_it() -> None:
     lane = Lane(pulse_ms=10_000)
     lane.blind = {"a"}
     lane.cars(8, every_s=9)

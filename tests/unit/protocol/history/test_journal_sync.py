@@ -37,8 +37,8 @@ from parkingd.protocol.wire import messages as msg
 from parkingd.storage.history.journal_table import LineQuery, read_lines
 from tests.sim.engine.disk import FakeDisk, Image
 from tests.sim.properties.strategies import messages
-from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import WALL_MS, Box, Stage
+from tests.support.twins import twin_hello
 
 PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)
 CAR_TYPES = ("entered", "exited", "denied")
@@ -357,7 +357,7 @@ def test_a_node_that_has_just_taken_a_new_id_stores_the_denials_of_an_ephemeral_
     stage, a = lot_with_a_past()
     e = stage.box("e", 2, ephemeral=True).start(knows=["a"])
     stage.pass_ms(3_000)
-    a.receive(msg.Sender("old", 1, 1, None), forgotten_refusal(a.replica, ()))
+    a.receive(*twin_hello(a.replica, a.now.wall_ms))
     stage.pass_ms(1_000)
     assert a.has_logged("replica_renewed")
     deny(e, "EF3")
