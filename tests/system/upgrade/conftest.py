@@ -28,6 +28,12 @@ def version_0_5_0(pytestconfig: pytest.Config) -> Release:
     return _cached("0.5.0", pytestconfig)
 
 
+@pytest.fixture(scope="session")
+def version_0_6_0(pytestconfig: pytest.Config) -> Release:
+    """Version 0.6.0, the last one that lacks holidays."""
+    return _cached("0.6.0", pytestconfig)
+
+
 def _cached(version: str, config: pytest.Config) -> Release:
     """A version is installed once for each interpreter, in the cache of pytest."""
     assert config.cache is not None

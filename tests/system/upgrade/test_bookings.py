@@ -1,35 +1,42 @@
-"""The previous release refuses to book, and keeps the bookings of this version."""
+"""The bookings of this version at earlier releases."""
 
 from __future__ import annotations
 
 from tests.support.polling import until
 
+TICKET = ("ABC123", "--group", "season", "--until", "2090-12-31")
 BOOKING = ("ABC123", "--only-group", "hotel", "--from", "2020-01-01")
 
 
-def test_a_booking_keeps_its_name_beside_the_previous_release(cluster, previous):
+def groups(node):
+    return [period["group"] for it in node.read("list")["items"] for period in (it, *it["later"])]
+
+
+def test_the_previous_release_cancels_a_booking_of_this_version(cluster, previous):
     old = cluster.start("gary", command=previous.daemon)
     new = cluster.start("larry")
-    for node in (old, new):
-        node.wait_for("members=2", "synced", "gates=4")
-
-    def wait_until_equal():
-        until(lambda: old.ctl("digest").status == new.ctl("digest").status == 0, "equal replicas")
-
-    old.read("list", "add", "ABC123", "--group", "season", "--until", "2090-12-31")
-    for action in ("add", "remove"):
-        refusal = old.ctl("list", action, *BOOKING, "--json").error
-        assert (refusal["code"], "only_group" in refusal["reason"]) == ("usage", True)
-    until(lambda: new.read("list")["items"])
+    new.wait_for("members=2", "synced")
+    new.read("list", "add", *TICKET)
     new.read("list", "add", *BOOKING, "--until", "2091-12-31")
-    until(lambda: old.read("list")["items"][0]["later"])
-    wait_until_equal()
+    until(lambda: groups(old) == ["season", "hotel"], "gary has the booking")
+    assert old.read("list", "remove", *BOOKING)["warnings"] == []
+    until(lambda: groups(new) == ["season"], "larry has only the ticket")
+    until(lambda: old.ctl("digest").status == new.ctl("digest").status == 0, "equal replicas")
 
+
+def test_a_booking_keeps_its_name_after_version_0_6_0_has_edited_the_plate(cluster, version_0_6_0):
+    new = cluster.start("gary")
+    new.read("list", "add", *TICKET)
+    new.read("list", "add", *BOOKING, "--until", "2091-12-31")
+    new.stop()
+
+    old = cluster.start("gary", command=version_0_6_0.daemon)
     old.read("list", "add", "ABC123", "--merge", "--reason", "edited")
     old.read("list", "add", "ABC123", "--merge", "--from", "2092-01-01", "--until", "2092-12-31")
-    until(lambda: len(new.read("list")["items"][0].get("parts", ())) == 3)
+    old.stop()
+
+    new = cluster.start("gary")
+    assert len(new.read("list")["items"][0]["parts"]) == 3
     assert new.read("list", "remove", *BOOKING)["warnings"] == []
-    until(lambda: "parts" not in old.read("list")["items"][0])
-    (item,) = old.read("list")["items"]
+    (item,) = new.read("list")["items"]
     assert (item["group"], item["reason"], len(item["later"])) == ("season", "edited", 1)
-    wait_until_equal()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
 import pytest
@@ -25,6 +26,7 @@ HISTORIES = {
     "local": make_samples.HISTORY,
     "cameras": make_samples.WITH_CAMERAS + make_samples.OF_LEVEL_4,
     "timetables": make_samples.OF_LEVEL_6,
+    "holidays": make_samples.OF_LEVEL_7,
 }
 
 
@@ -65,7 +67,7 @@ def test_a_data_directory_that_this_version_has_used_goes_back_and_forth(
     cluster.start("gary", command=previous.daemon).stop()
     new = cluster.start("gary")
     for line in HISTORIES[history]:
-        new.read(*line.replace(FILES, str(tmp_path)).split())
+        new.read(*shlex.split(line.replace(FILES, str(tmp_path))))
     written = content(new)
     new.stop()
 

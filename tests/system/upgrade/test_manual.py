@@ -47,7 +47,7 @@ BEFORE_THE_UPGRADE: Final = (
     "list add OWES6",
 )
 BETWEEN_THE_BACKUPS: Final = ("track LEAVES6 1", "list add REMOVED8")
-BY_AN_ATTENDANT: Final = ("gate open 1 --for 1h", "gate auto 1", "let-in GUEST4 1")
+GUARDED_SETTINGS: Final = ("gate open 1 --for 1h", "gate auto 1", "set holidays 2099-12-24")
 SINCE_THE_BACKUP: Final = (
     "exit LEAVES2 2",
     "exit RETURNS3 2 --region F",
@@ -65,16 +65,15 @@ SINCE_THE_BACKUP: Final = (
 
 
 @pytest.fixture
-def site(previous: Release) -> Iterator[list[Clone]]:
+def site(previous: Release, version_0_6_0: Release) -> Iterator[list[Clone]]:
     """Two machines with one car park, on which the previous release has installed itself."""
-    folder = Path(previous.python).parents[2]
-    # The machines cannot write bytecode there, and would compile the release at every start.
-    subprocess.run(
-        (sys.executable, "-m", "compileall", "-q", folder / "source/parkingd"), check=True
-    )
+    folders = [Path(it.python).parents[2] for it in (previous, version_0_6_0)]
+    # The machines cannot write bytecode there, and would compile a release at every start.
+    packages = [it / "source/parkingd" for it in folders]
+    subprocess.run((sys.executable, "-m", "compileall", "-q", *packages), check=True)
     with ExitStack() as machines:
         one, two = site = [
-            Clone(machines.enter_context(blank_machine(name, [folder])))
+            Clone(machines.enter_context(blank_machine(name, folders)))
             for name in ("lane-1", "lane-2")
         ]
         one.machine.connect_to(two.machine)
@@ -116,8 +115,8 @@ def test_every_block_of_the_page_is_under_a_heading_that_is_typed_below() -> Non
     assert typed == blocks(PAGE, "bash")
 
 
-def test_two_machines_go_back_before_and_after_a_setting_that_closes_the_way(
-    site: list[Clone], previous: Release
+def test_two_machines_go_back_with_holidays_and_further_back_from_their_backups(
+    site: list[Clone], previous: Release, version_0_6_0: Release
 ) -> None:
     (back_up,), (install,), (check,) = (blocks_under(PAGE, it) for it in STEPS)
     save, stop, restore, carry_over = blocks_under(PAGE, RESTORING)
@@ -139,18 +138,17 @@ def test_two_machines_go_back_before_and_after_a_setting_that_closes_the_way(
     for it in site:
         it.type(check)
 
-    play(two.machine, BY_AN_ATTENDANT)
+    play(two.machine, GUARDED_SETTINGS)
     expected = record(two.machine)
     install_on_each(previous.python)
     assert_both_have(site, PREVIOUS, expected)
 
     install_on_each(sys.executable)
-    assert "back to that version only" in one.type("sudo parkingd-ctl set holidays 2099-12-24")
     play(one.machine, SINCE_THE_BACKUP)
     expected = record(one.machine)
     assert_both_have(site, __version__, expected)
     for it in site:
-        it.check_out(previous.python)
+        it.check_out(version_0_6_0.python)
         assert REFUSAL in it.type(install, status=2)
     assert REFUSAL in text_of(PAGE)
 
@@ -162,6 +160,7 @@ def test_two_machines_go_back_before_and_after_a_setting_that_closes_the_way(
     one.type(carry_over)
     one.type("sudo parkingd-ctl access confirm")
     install_on_each(previous.python)
-    assert_both_have(site, PREVIOUS, expected)
+    install_on_each(version_0_6_0.python)
+    assert_both_have(site, version_0_6_0.version, expected)
     for it in site:
         assert "access_unconfirmed" not in it.machine.read("status")["warning_codes"]

@@ -85,82 +85,73 @@ def test_the_settings_need_no_upgrade_of_the_previous_release(
     diane = cluster.start("diane", command=previous.daemon)
     gary = cluster.start("gary")
     gary.wait_for("members=2", "ready")
-    for words in SETTINGS:
+    for words in (*SETTINGS, *HOLIDAYS_AND_ROWS):
         gary.read(*words)
-    until(lambda: _setting(diane, "admit-hours"), "diane has the settings")
+    until(lambda: _setting(diane, "admit-hours") == _setting(gary, "admit-hours"), "equal hours")
+    assert _setting(diane, "holidays") == "2099-12-24"
     served_once([gary, diane], GATES)
     assert diane.ctl("enter", "AB1", 1).document["reason"] == "gate_closed"
     assert "unknown_admission_mode" not in diane.read("status")["warning_codes"]
     assert "restated" not in diane.ctl("log", "--shared").out
 
 
-@pytest.mark.parametrize("release", ["0.6.0"], indirect=True)
-def test_a_member_that_joins_through_version_0_6_0_opens_for_no_car_at_a_closed_gate(
-    cluster: Cluster, release: Release, version_0_5_0: Release, tmp_path: Path
+def test_what_version_0_6_0_has_restated_for_a_member_of_0_5_0_keeps_its_meaning(
+    cluster: Cluster, version_0_6_0: Release, version_0_5_0: Release
 ) -> None:
-    """The node of 0.6.0 restates ``admit`` for it, which must change nothing at this version."""
-    pulses: list[Received] = []
-    with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
-        gary = cluster.start("gary", "--api", 0)
-        (file := tmp_path / "devices.toml").write_text(DEVICES.format(port=relay.port))
-        gary.read("devices", "apply", file)
-        headers = json_headers(gary.read("token", "add", "north", "lane")["token"])
-        gary.read(*SETTINGS[0])
-        joe = cluster.start("joe", command=release.daemon)
-        joe.wait_for("members=2", "synced")
-        old = cluster.start("diane", "--api", 0, command=version_0_5_0.daemon)
-        until(lambda: _setting(old, "admit") == "known", "diane admits nobody at a loop")
-        until(lambda: "member_outdated" in gary.read("status")["warning_codes"], "gary refuses it")
-        assert "unknown_admission_mode" in old.read("status")["warning_codes"]
-        for path, message in (("gates/1/plates", {"plate": "EF3"}), ("cameras/loop", {})):
-            answer = fetch(old.address("api"), f"/v1/{path}", message, headers)
-            assert '"denied"' in answer.text
-        joe.read("track", "CD2", 3)
-        until(lambda: gary.plates() == ["CD2"], "gary has the events of joe")
-        gary.wait_for("past")
-        assert (_setting(gary, "admit"), _setting(gary, "admission")) == ("all", "local")
-        assert "restated" not in gary.ctl("log", "--shared").out
-        gary.stop()
-        joe.stop()
-        assert old.ctl("enter", "GH4", 1).status != 0
-        assert pulses == []
-
-
-@pytest.mark.parametrize("release", ["0.6.0"], indirect=True)
-def test_holidays_and_rows_wait_for_version_0_6_0_and_then_keep_it_out(
-    cluster: Cluster, release: Release, tmp_path: Path
-) -> None:
-    pulses: list[Received] = []
-    diane = cluster.start("diane", command=release.daemon)
+    gary = cluster.start("gary", command=version_0_6_0.daemon)
+    gary.read(*SETTINGS[0])
+    old = cluster.start("diane", command=version_0_5_0.daemon)
+    until(lambda: _setting(old, "admit") == "known", "gary has restated the setting")
+    old.stop()
+    gary.stop()
     gary = cluster.start("gary")
-    gary.wait_for("members=2", "ready")
+    assert (_setting(gary, "admit"), _setting(gary, "admission")) == ("all", "local")
+    assert "restated" not in gary.ctl("log", "--shared").out
+
+
+def test_holidays_and_rows_wait_for_an_absent_member_of_0_6_0_and_then_keep_it_out(
+    cluster: Cluster, version_0_6_0: Release
+) -> None:
+    old = [cluster.start(name, command=version_0_6_0.daemon) for name in ("gary", "diane")]
+    old[1].wait_for("members=2", "synced")
+    for node in old:
+        node.stop()
+    gary = cluster.start("gary")
     for words in HOLIDAYS_AND_ROWS:
         error = gary.ctl(*words).error
         assert (error["code"], "0.7.0 on diane:" in error["reason"]) == ("old_member", True)
     gary.read("gate", "close", 2, "--hours", "mon-fri 1-2")  # Version 0.6.0 knows one row.
-    until(lambda: _setting(diane, "closed-hours-2"), "diane has the row")
-    diane.stop()
+
     diane = cluster.start("diane")
     gary.wait_for("members=2", "synced")
     warnings = [" ".join(gary.read(*words)["warnings"]) for words in HOLIDAYS_AND_ROWS]
     assert ["version 0.6.0" in it for it in warnings] == [True, False, False]
     until(lambda: _setting(diane, "admit-hours"), "diane has the settings")
     diane.stop()
-    assert "(format 5)" in cluster.fail_to_start("diane", command=release.daemon).err
+    assert "(format 5)" in cluster.fail_to_start("diane", command=version_0_6_0.daemon).err
 
+
+def test_a_node_of_0_6_0_that_joins_through_the_previous_release_obeys_the_guard(
+    cluster: Cluster, previous: Release, version_0_6_0: Release, tmp_path: Path
+) -> None:
+    pulses: list[Received] = []
     with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+        gary = cluster.start("gary")
         (file := tmp_path / "devices.toml").write_text(DEVICES.format(port=relay.port))
         gary.read("devices", "apply", file)
         headers = json_headers(gary.read("token", "add", "north", "lane")["token"])
-        late = cluster.start("joe", "--api", 0, command=release.daemon)
-        until(lambda: "member_needs_upgrade" in gary.read("status")["warning_codes"], "gary warns")
-        late.wait_for("synced")
-        assert "unknown_admission_mode" in late.read("status")["warning_codes"]
+        for words in HOLIDAYS_AND_ROWS:
+            gary.read(*words)
+        diane = cluster.start("diane", command=previous.daemon)
+        diane.wait_for("members=2", "synced")
+        late = cluster.start("joe", "--api", 0, command=version_0_6_0.daemon)
+        until(lambda: "member_outdated" in gary.read("status")["warning_codes"], "gary refuses it")
+        until(lambda: "unknown_admission_mode" in late.read("status")["warning_codes"], "joe warns")
         for path, message in (("gates/1/plates", {"plate": "EF3"}), ("cameras/loop", {})):
             assert '"denied"' in fetch(late.address("api"), f"/v1/{path}", message, headers).text
         # The late node checks the guard once a second, and appends its own level if that is absent.
         synced_s = late.read("status")["uptime_s"]
         until(lambda: late.read("status")["uptime_s"] > synced_s + 3, "joe has checked the guard")
-        served_once([gary], GATES)
+        served_once([gary, diane], GATES)
         assert _setting(gary, "admission") == "local"
         assert pulses == []

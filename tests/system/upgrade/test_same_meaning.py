@@ -108,9 +108,10 @@ def test_the_way_back(machine, previous):
     assert machine.answers(previous.python, data) == machine.answers(TREE, data)
 
 
-def test_an_upgrade_from_version_0_5_0(machine, version_0_5_0):
-    data = machine.write(version_0_5_0.python)
-    assert machine.answers(TREE, data) == machine.answers(version_0_5_0.python, data)
+@pytest.mark.parametrize("release", ["0.5.0", "0.6.0"], indirect=True)
+def test_an_upgrade_that_skips_a_release(machine, release):
+    data = machine.write(release.python)
+    assert machine.answers(TREE, data) == machine.answers(release.python, data)
 
 
 @pytest.mark.parametrize("release", ["0.4.0"], indirect=True)

@@ -26,7 +26,6 @@ def test_a_driver_whom_the_previous_release_denies_causes_a_message(cluster, pre
         assert old.ctl("enter", "MXY985", gate).status != 0
         (message,) = until(lambda: received(file, "POST"))
     assert f"A driver waits at gate {gate}: the plate is not on the list" in message["title"]
-    assert "Sent by larry" in message["message"]
 
     old.read("enter", "RFID2222", gate)
     until(lambda: new.read("lot")["inside"] == 1)
