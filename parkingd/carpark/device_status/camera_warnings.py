@@ -21,7 +21,7 @@ from parkingd.carpark.device_status.quality import UNMATCHED, UNREADABLE
 from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
-from parkingd.protocol.api.node_warnings import NEW_VERSION, NOBODY, NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import NOBODY, NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
 from parkingd.protocol.wire.messages import Quality
@@ -90,7 +90,7 @@ class CameraWarnings:
             self._faults.close_if_older(subject, latest.accepted_ms, now)
         if self._faults.get(subject):
             warning = WarningKind.CAMERA_OFFLINE.of(name=name)
-            yield warning._replace(witnesses=(NEW_VERSION,), may_be_restart=True)
+            yield warning._replace(may_be_restart=True)
 
     def _refused_everywhere(
         self, name: str, reports: list[Report[CameraState]], now: Now

@@ -22,7 +22,7 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, offered_certificate
-from parkingd.protocol.api.node_warnings import NEW_VERSION, NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
@@ -168,7 +168,7 @@ class Endpoints:
             since_ms = self._faults.seen_ms(self._output_subject(gate))
             age_ms = max(0, self._shared.clock.cluster_time_ms(now) - since_ms)
             warning = WarningKind.RELAY_STAYS_ON.of(gate=gate)
-            yield warning._replace(witnesses=(NEW_VERSION,), age_ms=age_ms)
+            yield warning._replace(age_ms=age_ms)
 
     def outages(self, now: Now) -> dict[str, NodeWarning]:
         """The warnings about the endpoints that no running node can use, by name."""

@@ -23,7 +23,7 @@ from parkingd.core.lot.devices import LOOP, MQTT, OUT, CameraPlace
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
-from parkingd.protocol.api.node_warnings import NEW_VERSION, NodeWarning, WarningKind
+from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 
 _REASONS: Final = {
@@ -233,10 +233,7 @@ class LaneCheck:
         loss = loss_of({*failures, *working}, working, does_loop_open=does_loop_open)
         if loss is None:
             return None
-        obstacle = failures[loss.reader]._replace(scope=loss.drivers)
-        if working:  # Version 0.5.0 takes any reader for a spare.
-            return obstacle._replace(witnesses=(NEW_VERSION, *obstacle.witnesses))
-        return obstacle
+        return failures[loss.reader]._replace(scope=loss.drivers)
 
     def _is_stopped_by(self, unowned: NodeWarning, gate: int) -> bool:
         """Whether the warning about unowned gates means that no car gets through this gate. An exit

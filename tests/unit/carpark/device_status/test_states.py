@@ -127,3 +127,9 @@ def test_no_type_reads_the_kind_of_a_later_version() -> None:
 def test_a_camera_has_the_fields_of_the_wire_in_their_order() -> None:
     assert ("kind", *CameraState._fields) == DeviceState._fields
     assert CameraState._field_defaults == DeviceState._field_defaults
+
+
+def test_the_prefix_that_version_0_7_0_gives_to_the_result_of_a_near_match_is_dropped() -> None:
+    arrival = Arrival("AB1", "came in", "North", 10, 20, reading="A81")
+    released = arrival.to_wire()._replace(name="only resembles a plate that came in")
+    assert Arrival.from_wire(released) == Arrival.from_wire(arrival.to_wire()) == arrival
