@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcomes import Decision
-from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import Box, Stage
+from tests.support.twins import twin_hello
 from tests.support.watching import ask_in, decision, serves, wait_until
 
 
@@ -44,8 +44,9 @@ def repair_disk(box: Box) -> None:
     box.persist()
 
 
-def renew(box: Box, by: Box) -> None:
+def renew(box: Box) -> None:
+    """Make this running node take a new replica id."""
     before = box.replica
-    box.receive(by.sender(by.address), forgotten_refusal(before, ()))
+    box.receive(*twin_hello(before, box.now.wall_ms))
     box.stage.pass_ms(100)
     assert box.replica != before

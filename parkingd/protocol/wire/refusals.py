@@ -4,13 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from parkingd.protocol.wire.messages import REFUSED_FENCED, REFUSED_NAME_TAKEN, ContextWire, Refused
-
-
-class IdFenced(NamedTuple):
-    """A member of version 0.1.0 has decommissioned the replica id in the hello."""
-
-    replica_hex: str
+from parkingd.protocol.wire.messages import REFUSED_NAME_TAKEN, ContextWire, Refused
 
 
 class NameTaken(NamedTuple):
@@ -40,10 +34,8 @@ class OtherRefusal(NamedTuple):
         return Refused(self.code, self.explanation)
 
 
-def refusal_of(message: Refused) -> IdFenced | NameTaken | OtherRefusal:
+def refusal_of(message: Refused) -> NameTaken | OtherRefusal:
     """Convert a received message to the type of its reason."""
-    if message.reason == REFUSED_FENCED:
-        return IdFenced(message.detail)
     if message.reason == REFUSED_NAME_TAKEN:
         return NameTaken(
             message.detail, message.held, message.is_holder_heard, message.is_for_newcomer

@@ -19,8 +19,8 @@ from parkingd.protocol.wire.messages import (
 )
 from tests.sim.engine.disk import Image
 from tests.sim.properties.strategies import pack_record
-from tests.support.old_messages import forgotten_refusal
 from tests.support.scripted import WALL_MS, Box, Stage
+from tests.support.steps import renew
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.protocol.replication.joiner import a_joiner, header
 
@@ -172,19 +172,14 @@ def test_a_snapshot_with_own_events_that_this_disk_lacks_is_not_joined() -> None
     assert c.node.counters["snapshots_dropped"] == 1
 
 
-# --- version 0.1.0 -------------------------------------------------------------------------------
+# --- a new replica id ----------------------------------------------------------------------------
 
 
-def test_a_node_decommissioned_by_0_1_0_takes_a_new_id_and_keeps_its_cars() -> None:
-    """A refusal that was meant for an earlier id is ignored."""
+def test_a_running_node_that_takes_a_new_id_keeps_its_cars() -> None:
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
-    entry, before = b.track("KB1"), b.replica
-    b.receive(a.sender(a.address), forgotten_refusal(b.replica + 1, ()))
-    stage.pass_ms(1_000)
-    assert b.replica == before
-    b.receive(a.sender(a.address), forgotten_refusal(before, ()))
+    entry = b.track("KB1")
+    renew(b)
     stage.pass_ms(3_000)
-    assert b.replica != before
     assert a.shown("KB1") == b.shown("KB1") == {entry}
     assert b.track("KB2")[DOT_ORIGIN] == b.replica

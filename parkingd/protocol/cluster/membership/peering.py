@@ -11,7 +11,7 @@ from __future__ import annotations
 from typing import Final, Protocol
 
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
-from parkingd.core.time.ids import Now, ReplicaId, replica_hex
+from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.effects import (
     Disconnect,
     Level,
@@ -38,14 +38,13 @@ from parkingd.protocol.wire.messages import (
     Sender,
     host_and_port,
 )
-from parkingd.protocol.wire.refusals import IdFenced, NameTaken, refusal_of
+from parkingd.protocol.wire.refusals import NameTaken, refusal_of
 
 GOSSIP_INTERVAL_MS: Final = 10_000
 """How often a node gossips its member list to one random member. The first hellos carry the list
 too, but they may be lost, and two members that join at the same moment are not in each other's
 list. If halved, two members that only a third one knows connect after 5 s instead of 10 s. If
 doubled, nodes that already know each other exchange half as many hellos."""
-REFUSED_BY_MEMBERS = "a member of version 0.1.0 has decommissioned this replica"
 
 PREDECESSORS_MAX: Final = 8
 """A late hello is recognised for this many restarts of its sender."""
@@ -319,13 +318,9 @@ class Peering:
 
     def receive_refused(self, sender: Sender, refused: Refused, now: Now) -> None:
         """Handle the rejection of a hello from this node."""
-        refusal = refusal_of(refused)
-        if isinstance(refusal, IdFenced):
-            if refusal.replica_hex == replica_hex(self._shared.replica_id):
-                self._listener.on_own_id_refused(REFUSED_BY_MEMBERS)
-            return
         if not isinstance(sender.link, Address):
             return
+        refusal = refusal_of(refused)
         if isinstance(refusal, NameTaken):
             self.table.mark(sender.link, REFUSED_NAME_TAKEN, refusal.holder_address)
             is_outdated = refusal.is_holder_heard is None

@@ -148,7 +148,7 @@ def test_the_reports_of_a_node_outlast_its_replica_id() -> None:
     a, b = with_camera("a", "b")
     post_car(a)
     a.stage.pass_ms(SPREAD_MS)
-    renew(a, b)
+    renew(a)
     a.stage.pass_ms(SPREAD_MS)
     assert cameras(b) == cameras(a) != ()
 

@@ -20,9 +20,9 @@ from tests.unit.carpark.device_status.settings import apply
 @pytest.fixture
 def site() -> list[Box]:
     """Three nodes whose record has enough old ids for them to defer a new one."""
-    a, b, _ = boxes = Stage().found("a", "b", "c", gates=3)
+    a, *_ = boxes = Stage().found("a", "b", "c", gates=3)
     for _ in range(DEFER_FROM_IDS):
-        renew(a, b)
+        renew(a)
     a.stage.pass_ms(6_000)
     return boxes
 
