@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from parkingd.cli.text.durations import format_age as ago
+from parkingd.cli.text.durations import format_age
 from parkingd.cli.text.times import local_time
 from parkingd.core.plates.normalization import differs_from_key
 from parkingd.formats.documents.document_values import ENVELOPE, rfc3339
@@ -46,7 +46,7 @@ def _format_field(key: str, value: object) -> str:
     if key == "until_ms" and isinstance(value, int):
         return f"until {local_time(rfc3339(value))}"
     if key.endswith("_s") and isinstance(value, (int, float)):
-        return f"{_format_value(key[:-2])} {ago(value)}"
+        return f"{_format_value(key[:-2])} {format_age(value)}"
     words = (
         [_format_value(each) for each in value]
         if isinstance(value, list)

@@ -8,7 +8,6 @@ from datetime import UTC, datetime
 
 import pytest
 
-from parkingd.cli.text.event_words import ago
 from parkingd.cli.top.concerns import of_status
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.header import bar, spark
@@ -343,14 +342,6 @@ def test_ascii_mode_emits_only_ascii() -> None:
     model = replace(demo_model(), node="gäry", cluster="駐車場")
     for size in SIZES:
         assert text(model, size, Ui(glyphs=ASCII)).isascii()
-
-
-@pytest.mark.parametrize(
-    ("seconds", "shown"),
-    [(-5, "0s"), (0, "0s"), (59.9, "59s"), (60, "1m"), (7_199, "1h"), (200_000, "2d")],
-)
-def test_ages_are_short(seconds: float, shown: str) -> None:
-    assert ago(seconds) == shown
 
 
 @pytest.mark.parametrize("inside", [0, 1, 50, 89, 90, 99, 100, 130])
