@@ -345,22 +345,28 @@ class Notified(NamedTuple):
     """The URL has several addresses, and the error concerns only some of them."""
 
 
-Fact: TypeAlias = (
+ClusterFact: TypeAlias = (
     Persisted
     | StorageFailed
     | StorageRecovered
+    | StorageSlow
     | StorageDamaged
     | StorageRebuilt
-    | StorageSlow
-    | PastDone
+    | ClockSet
     | ConnectionFailed
     | Candidate
     | LookUp
     | DiscoveryReady
     | OwnAddressChanged
+    | Consulted
+    | ConsultFailed
+)
+"""The facts that the cluster handles."""
+
+ParkingFact: TypeAlias = (
+    PastDone
     | MachineWarnings
     | MachineNotice
-    | ClockSet
     | DevicesConfigured
     | DeviceContact
     | KeepalivedAsked
@@ -368,10 +374,11 @@ Fact: TypeAlias = (
     | PortsProbed
     | LocalBarriers
     | BarrierAnswered
-    | EndpointChecked
     | OfficeOpened
-    | ActionTaken
+    | EndpointChecked
     | Notified
-    | Consulted
-    | ConsultFailed
+    | ActionTaken
 )
+"""The facts that the car park handles."""
+
+Fact: TypeAlias = ClusterFact | ParkingFact
