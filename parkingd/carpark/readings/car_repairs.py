@@ -203,7 +203,8 @@ def settle(
     """Record that the car of ``plate`` left with the unmatched exit of this request. Returns the
     dots of the ended stays. Nothing is recorded if the plate has no stay from before that exit."""
     stays = shared.replica.state.stays
-    time, left_as = stays.requests[request].time, stays.requests[request].plate
+    effect = stays.requests[request]
+    time, left_as = effect.time, effect.plate
     causes = [stay_cause(stay) for stay in stays.visible(plate) if may_have_been(stay, time)]
     if not causes:
         return ()
