@@ -353,6 +353,21 @@ def test_an_ephemeral_node_hands_its_lines_over_before_it_leaves() -> None:
     assert cars(a) == {("entered", "AB1"): 1}
 
 
+def test_an_ephemeral_node_that_leaves_waits_for_its_lines_and_resends_them_sooner() -> None:
+    stage, e = ephemeral_lot("AB1")
+    stage.holds = (msg.PastPush,)
+    stage.box("a", 2).start(knows=["e"])
+    stage.pass_ms(2 * RETRY_MS)
+    e.submit(Leave())
+    e.sent.clear()
+    stage.pass_ms(RETRY_MS)
+    assert e.runs
+    assert len(e.has_sent(msg.PastPush)) > 2
+    stage.release()
+    stage.pass_ms(100)
+    assert not e.runs
+
+
 def test_a_node_that_has_just_taken_a_new_id_stores_the_denials_of_an_ephemeral_node() -> None:
     stage, a = lot_with_a_past()
     e = stage.box("e", 2, ephemeral=True).start(knows=["a"])
