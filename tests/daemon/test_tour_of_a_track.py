@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -48,13 +49,20 @@ def test_a_track_takes_the_path_of_the_tour_to_another_disk(cluster: Cluster) ->
     )
     harry.read("wait", "--for", "members=2", "--for", "synced")
     before = {name: len(calls_in(log)) for name, log in logs.items()}
-
-    gary.read("track", "ABC123", "1")
+    plates = (f"ABC{number}" for number in count(123))
 
     def missing() -> dict[str, set[str]]:
         return {it: expected[it] - set(calls_in(logs[it])[before[it] :]) for it in expected}
 
-    until(lambda: not any(missing().values()), lambda: f"these functions run: {missing()}")
+    def is_path_taken() -> bool:
+        """Track a further car if needed. A tick of harry may commit a car before the batch delay
+        has passed, and a car whose delta is lost arrives by anti-entropy."""
+        if not any(missing().values()):
+            return True
+        gary.read("track", next(plates), "1")
+        return False
+
+    until(is_path_taken, lambda: f"these functions run: {missing()}")
 
 
 def calls_in(log: Path) -> list[str]:
