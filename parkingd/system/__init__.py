@@ -1,1 +1,1 @@
-"""The operating system: clocks, descriptors, files, the runtime directory and systemd."""
+"""The operating system: clocks, descriptors, files, signals, the runtime directory and systemd."""

@@ -7,10 +7,7 @@ blocks the daemon: its events wait in the daemon's journal.
 from __future__ import annotations
 
 import os
-import signal
 from collections.abc import Callable, Sequence
-from types import FrameType
-from typing import Final, NoReturn
 
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.hooks import Hook
@@ -18,8 +15,7 @@ from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, EXIT_N
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.formats.documents.document_values import Document
-
-_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
+from parkingd.system.exit_signals import exit_on_termination
 
 
 def run_watch(session: Session) -> int:
@@ -72,8 +68,7 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
 
     hook.set_socket(session.socket)
     journal.watches_output = False
-    for number in _SIGNALS:
-        signal.signal(number, _exit_on_signal)
+    exit_on_termination()
     try:
         status = _follow(session, journal, after, session.args.count, run, emit_gaps=False)
     finally:
@@ -116,7 +111,3 @@ def gap_message(page: Page) -> tuple[str, str]:
     """The message and the hint for a gap in the journal."""
     first, last = page.after + 1, page.after + page.missed
     return f"missed {page.missed} events, {first} to {last}", "the journal no longer has them"
-
-
-def _exit_on_signal(number: int, frame: FrameType | None) -> NoReturn:
-    raise SystemExit(128 + number)

@@ -19,11 +19,13 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from pathlib import Path
-from types import FrameType, TracebackType
-from typing import Final, NoReturn
+from types import TracebackType
+from typing import Final
 
 from parkingd.client.control.client import ControlClient
+from parkingd.system.exit_signals import exit_on_termination, exit_signals_deferred
 
 START_S_MAX: Final = 90.0
 """The timeout for a control socket to appear. That takes half a second on an idle machine, and
@@ -31,9 +33,6 @@ a daemon that fails to start is noticed at once."""
 
 STOP_S_MAX: Final = 10.0
 """The timeout for a daemon to hand over its gates and exit."""
-
-EXIT_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-"""The signals that end a script. They are blocked until the daemons and the folder are gone."""
 
 POLL_S: Final = 0.02
 LOG_LINES_SHOWN: Final = 5
@@ -73,8 +72,7 @@ class LocalCluster:
             raise Unexpected("parkingd is not installed for this Python: see README.md")
 
     def __enter__(self) -> LocalCluster:
-        signal.signal(signal.SIGTERM, _exit_on_signal)
-        signal.signal(signal.SIGHUP, _exit_on_signal)
+        exit_on_termination()
         # A socket's path has at most 100 bytes: the user's own temporary folder may be too deep.
         self.folder = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/tmp"))
         home, runtime = self.folder / "home", self.folder / "run"
@@ -99,14 +97,14 @@ class LocalCluster:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        # Defer a second Ctrl-C until the cleanup is done.
-        signal.pthread_sigmask(signal.SIG_BLOCK, EXIT_SIGNALS)
-        for process in self.processes.values():
-            process.kill()
-        for process in self.processes.values():
-            process.wait()
-        shutil.rmtree(self.folder, ignore_errors=True)
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, EXIT_SIGNALS)
+        with exit_signals_deferred():
+            for process in self.processes.values():
+                process.kill()
+            for process in self.processes.values():
+                # The signal may have interrupted a `poll`; `wait` then never sees the exit.
+                with suppress(subprocess.TimeoutExpired):
+                    process.wait(STOP_S_MAX)
+            shutil.rmtree(self.folder, ignore_errors=True)
 
     def find(self, command: str) -> str | None:
         """The full path of an installed command; the one beside this Python comes first."""
@@ -126,7 +124,7 @@ class LocalCluster:
         command = self.find("parkingd")
         assert command is not None
         for name in names:
-            with self.log(name).open("ab") as log:
+            with exit_signals_deferred(), self.log(name).open("ab") as log:
                 self.processes[name] = subprocess.Popen(
                     [command, "--name", name, *self._flags, *self.own_flags.get(name, ())],
                     env=self.environment,
@@ -141,9 +139,11 @@ class LocalCluster:
 
     def kill(self, name: str) -> None:
         """Kill the daemon with SIGKILL."""
-        process = self.processes.pop(name)
-        process.kill()
-        process.wait()
+        with exit_signals_deferred():
+            process = self.processes.pop(name)
+            process.kill()
+            process.wait()
+            del process  # Its finalizer must also run inside the block.
 
     def stop(self) -> None:
         """Send SIGINT to every daemon. Raises Unexpected unless all exit with status 0."""
@@ -174,7 +174,3 @@ class LocalCluster:
                 return
             time.sleep(POLL_S)
         raise Unexpected(f"{name} has no control socket after {START_S_MAX:g} s{self.tail(name)}")
-
-
-def _exit_on_signal(number: int, frame: FrameType | None) -> NoReturn:
-    raise SystemExit(128 + number)

@@ -74,6 +74,10 @@ def started(script, *words, daemon=None, **variables):
             yield process
         finally:
             process.terminate()
+            try:
+                process.wait(TIMEOUT_S)
+            finally:
+                process.kill()
 
 
 def output(script, *words, daemon=None, lines=""):

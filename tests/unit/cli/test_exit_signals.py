@@ -1,0 +1,133 @@
+"""A command that has child processes ends on SIGTERM, wherever the signal arrives.
+
+The tests send the signal at each call and each return inside `subprocess`, one point per run.
+"""
+
+import gc
+import os
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from parkingd.cli.commands.hooks import Hook
+from parkingd.cli.demo import local_cluster
+from parkingd.cli.demo.local_cluster import LocalCluster
+from parkingd.system.exit_signals import EXIT_SIGNALS, exit_on_termination
+
+
+@pytest.fixture(autouse=True)
+def restored_handlers():
+    before = {number: signal.getsignal(number) for number in EXIT_SIGNALS}
+    yield
+    for number, handler in before.items():
+        signal.signal(number, handler)
+
+
+@pytest.fixture
+def children(monkeypatch):
+    """The ids of the processes that the test has started."""
+    pids, fork_exec = [], subprocess._fork_exec
+
+    def recorded(*args):
+        pids.append(fork_exec(*args))
+        return pids[-1]
+
+    monkeypatch.setattr(subprocess, "_fork_exec", recorded)
+    return pids
+
+
+def assert_reaped(pids):
+    for pid in pids:
+        with pytest.raises(ChildProcessError):
+            os.waitpid(pid, os.WNOHANG)
+
+
+def signal_at_a_new_point(action, tried):
+    """Run ``action``, and send SIGTERM at the first point that is not in ``tried``. Returns
+    whether there was such a point; the action must then have ended the program."""
+    sent = []
+
+    def profile(frame, event, function):
+        if frame.f_code.co_filename == subprocess.__file__ and event != "c_call" and not sent:
+            point = (frame.f_code.co_name, event, getattr(function, "__name__", None))
+            if point not in tried:
+                tried.add(point)
+                sent.append(point)
+                signal.raise_signal(signal.SIGTERM)
+
+    status = None
+    gc.disable()  # A collection would run the finalizer of another test's `Popen`.
+    sys.setprofile(profile)
+    try:
+        action()
+    except SystemExit as error:
+        status = error.code
+    finally:
+        sys.setprofile(None)
+        gc.enable()
+    assert status == (143 if sent else None), sent
+    return bool(sent)
+
+
+def test_a_signal_at_any_point_of_a_hook_ends_the_watch_and_is_no_failure(children):
+    exit_on_termination()
+    hook, tried = Hook(["true"], 60.0, os.environ, lambda *_: None), set()
+    while signal_at_a_new_point(lambda: hook.run({"seq": 1}), tried):
+        assert_reaped(children)
+    assert {("_wait", "c_return", "acquire"), ("__del__", "call", None)} <= tried
+    assert hook.failures == 0
+
+
+def test_an_ignored_signal_does_not_end_a_hook():
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    hook = Hook(["sh", "-c", "kill -INT $PPID; sleep 0.2"], 60.0, os.environ, lambda *_: None)
+    assert hook.run({"seq": 1})
+
+
+def test_a_hook_that_reads_late_gets_an_event_that_is_larger_than_the_pipe(tmp_path):
+    file = tmp_path / "event"
+    hook = Hook(["sh", "-c", f"sleep 0.2; cat > {file}"], 60.0, os.environ, lambda *_: None)
+    assert hook.run({"padding": "x" * 100_000})
+    assert file.read_text().count("x") == 100_000
+
+
+def test_a_hook_need_not_read_its_event():
+    hook = Hook(["sh", "-c", "exec <&-; sleep 0.2"], 60.0, os.environ, lambda *_: None)
+    assert hook.run({"padding": "x" * 100_000})
+
+
+@pytest.fixture
+def idle_daemons(monkeypatch, tmp_path):
+    """Makes `LocalCluster` start a program that only waits, which is faster than a daemon."""
+    program = tmp_path / "parkingd"
+    program.write_text("#!/bin/sh\nexec sleep 100\n")
+    program.chmod(0o755)
+    monkeypatch.setattr(LocalCluster, "find", lambda *_: str(program))
+    monkeypatch.setattr(LocalCluster, "_wait_for_socket", lambda *_: None)
+
+
+def test_a_signal_at_any_point_of_a_start_or_a_kill_leaves_no_daemon(idle_daemons, children):
+    def start_and_kill():
+        with LocalCluster() as cluster:
+            cluster.start(["gary"])
+            cluster.kill("gary")
+
+    tried = set()
+    while signal_at_a_new_point(start_and_kill, tried):
+        assert_reaped(children)
+    assert {("_internal_poll", "c_return", "acquire"), ("__del__", "call", None)} <= tried
+
+
+def test_a_cluster_ends_although_a_signal_has_interrupted_a_poll_of_the_script(
+    idle_daemons, children, monkeypatch
+):
+    monkeypatch.setattr(local_cluster, "STOP_S_MAX", 0.01)
+    with LocalCluster() as cluster:
+        cluster.start(["gary"])
+        process = cluster.processes["gary"]
+        process._waitpid_lock.acquire()  # The interrupted `poll` leaves it so.
+    process._waitpid_lock.release()
+    assert process.wait() == -signal.SIGKILL
+    assert not cluster.folder.exists()
