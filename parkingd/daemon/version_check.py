@@ -3,8 +3,9 @@
 The two would not admit each other, and each would serve every gate. The check runs before the data
 directory is opened, and does not announce this node, so a refusal leaves every node as it was.
 
-Later starts on the same directory skip the check: a forgotten old machine must not keep an upgraded
-car park from starting. The node refuses that machine instead (`membership.outdated_nodes`).
+Later starts skip the check, once the stored lot has a member of this version's level: a forgotten
+old machine must not keep an upgraded car park from starting. The node refuses that machine instead
+(`membership.outdated_nodes`).
 """
 
 from __future__ import annotations

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.storage.state.stored_lot import is_of_this_version
 from tests.support.harness import agree
 from tests.support.polling import until
 from tests.system.net.lab import served_once
@@ -62,6 +63,7 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
     assert release.version in gary.wait_for_events("member_outdated")[0]["reason"]
     joe.read("track", "OLD1", 1)
     diane.wait_for("members=2", "synced")
+    until(lambda: is_of_this_version(cluster.data_dir("diane")), "diane has stored the new level")
     diane.stop()
     if release.version in ("0.1.0", "0.2.0"):  # The later releases know this format.
         assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
