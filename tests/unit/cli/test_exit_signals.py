@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -118,6 +119,14 @@ def test_a_signal_at_any_point_of_a_start_or_a_kill_leaves_no_daemon(idle_daemon
     while signal_at_a_new_point(start_and_kill, tried):
         assert_reaped(children)
     assert {("_internal_poll", "c_return", "acquire"), ("__del__", "call", None)} <= tried
+
+
+def test_another_thread_can_start_and_kill_a_daemon(idle_daemons, children):
+    with LocalCluster() as cluster, ThreadPoolExecutor(1) as thread:
+        thread.submit(cluster.start, ["gary"]).result()
+        thread.submit(cluster.kill, "gary").result()
+        assert len(children) == 1
+        assert_reaped(children)
 
 
 def test_a_cluster_ends_although_a_signal_has_interrupted_a_poll_of_the_script(
