@@ -19,6 +19,7 @@ from parkingd.protocol.api.effects import (
 )
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.cluster.membership.address_scope import host_seen_from_here, is_loopback
 from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.cluster.membership.connection_reversal import REDIAL_MS, ConnectionReversal
 from parkingd.protocol.cluster.membership.first_contact import FirstContact
@@ -262,10 +263,14 @@ class Peering:
             self._shared_ids.add(sender.replica)
 
     def _is_one_machine(self, host: str, other: str) -> bool:
-        """Whether two hosts are known to be the same machine. Discovery finds a node of this
-        machine both on loopback and at the machine's address."""
+        """Whether two hosts are known to be the same machine."""
+        return host == other or (self._is_own_machine(host) and self._is_own_machine(other))
+
+    def _is_own_machine(self, host: str) -> bool:
+        """Whether this host is known to be this machine. Discovery finds a node of this machine
+        both on loopback and at the machine's address."""
         own, _ = host_and_port(self._shared.advertised or "")
-        return host == other or {host, other} <= {own, "127.0.0.1", "::1"}
+        return host == own or is_loopback(host)
 
     def _is_stale(
         self, sender: Sender, hello: Hello, address: Address, holder: Member, now: Now
@@ -395,14 +400,26 @@ class Peering:
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
         self.connection_reversal.heard(member, sender.link)
         self.book.note(member)
-        for peer in hello.peers:
-            self.table.on_gossip(peer, sender.name, now)
-        for missing in hello.away:
-            if not self.table.is_taken(missing.address) and self.book.on_gossip(missing):
-                self.table.propose(Candidate(missing.address, f"from {sender.name}"), now)
+        self._learn_addresses(sender.name, address.host, hello, now)
         if has_changed:
             self._announce_newer_members(member, now)
             self._listener.on_member_joined(member, now)
+
+    def _learn_addresses(self, name: str, sender_host: str, hello: Hello, now: Now) -> None:
+        """Propose the addresses that the member ``name`` has gossiped in its hello."""
+        is_local = self._is_own_machine(sender_host)
+
+        def translated(host: str) -> str | None:
+            return host if is_local else host_seen_from_here(host, sender_host)
+
+        for peer in hello.peers:
+            if host := translated(peer.host):
+                self.table.on_gossip(Address(host, peer.port), name, now)
+        for gossiped in hello.away:
+            if host := translated(gossiped.host):
+                missing = gossiped._replace(host=host)
+                if not self.table.is_taken(missing.address) and self.book.on_gossip(missing):
+                    self.table.propose(Candidate(missing.address, f"from {name}"), now)
 
     def _keeps_address(self, member: Member, sender: Sender, now: Now) -> bool:
         """Whether the member keeps its address after this hello from another one. An address that
