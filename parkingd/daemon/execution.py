@@ -99,7 +99,7 @@ class EffectExecutor:
                 case Disconnect():
                     transport.disconnect(outgoing.address, outgoing.pub_port)
                 case Probe():
-                    transport.probe(outgoing.address)
+                    transport.probe(outgoing.address, is_stranger=outgoing.is_stranger)
                 case _:
                     assert_never(outgoing)
         if effects.replies:

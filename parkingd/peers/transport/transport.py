@@ -185,12 +185,13 @@ class Transport:
         if pub is not None:
             self._subscriptions.discard(pub)
 
-    def probe(self, address: Address) -> None:
+    def probe(self, address: Address, *, is_stranger: bool = False) -> None:
         """Try one TCP connection. ``on_link`` receives REFUSED within a second if no process
-        listens there, and nothing otherwise. Only one probe per address runs at a time."""
+        listens there, and nothing otherwise. For a stranger it receives every result, as after a
+        failed handshake. Only one probe per address runs at a time."""
         canonical = canonical_address(address)
         if canonical is not None:
-            self._probe(canonical, LinkEvent.DOWN)
+            self._probe(canonical, LinkEvent.HUNG_UP if is_stranger else LinkEvent.DOWN)
 
     @property
     def isolated_s(self) -> float | None:

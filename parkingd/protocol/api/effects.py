@@ -155,6 +155,9 @@ class Probe:
     """Try one TCP connection to ``address``: a refusal comes back as `facts.ConnectionFailed`."""
 
     address: Address
+    is_stranger: bool = False
+    """The address was announced with another cookie. Then every result comes back, and a node that
+    listens there is reported as ``other_cookie``."""
 
 
 Outgoing: TypeAlias = Publish | Send | Subscribe | Disconnect | Probe

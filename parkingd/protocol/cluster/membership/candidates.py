@@ -55,6 +55,8 @@ class CandidateEntry:
     dialled: bool = True
     """Whether hellos are sent to this address. They are not if the source reports that the node has
     another cluster, cookie or version."""
+    is_listening: bool = False
+    """The address is not dialled, but the last probe has found a node there."""
     origin: str = ""
     """The source's query and its result."""
     is_configured: bool = False
@@ -189,7 +191,9 @@ class Candidates:
         """Record that a link broke or could not be established."""
         self._has_changed = True
         known = self._entries.get(fact.address)
-        if known is not None and known.state != STATE_SELF and known.dialled:
+        if known is not None and not known.dialled:
+            known.is_listening = fact.failure is LinkFailure.OTHER_COOKIE
+        elif known is not None and known.state != STATE_SELF:
             known.state = fact.failure.value
             known.detail = {
                 LinkFailure.REFUSED: "nobody listens there",

@@ -3,7 +3,13 @@
     isolated           this node has known members before, and none of them is alive
     no_peer_found      ``--peer`` or ``--srv`` is configured, and no node was ever reached
     inviter_not_found  the same, for a node that was started with an invitation
-    peer_rejected      a node has another cookie or another cluster name
+    peer_rejected      a node that this one expects has another cookie or another cluster name
+
+This node expects a node at a configured address, and at the last address of a member. Any other
+node with another cookie is a *stranger*, such as a colleague's trial on the same network. A
+stranger causes a warning only while this node has reached no member, because its own cookie may be
+the wrong one. An announcement outlives a killed node by 75 minutes, so the stranger must also
+answer a probe.
 
 A warning is raised when its cause has lasted for `WARN_AFTER_MS`, and is cleared with its cause.
 """
@@ -14,7 +20,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.effects import Level
+from parkingd.protocol.api.effects import Level, Probe
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.cluster.membership.address_book import AddressBook
@@ -26,6 +32,9 @@ WARN_AFTER_MS: Final = 10_000
 """How long a cause must last before its warning is raised. Nodes that start together, and a member
 that restarts, need a few seconds to connect."""
 CHECK_INTERVAL_MS: Final = 1_000
+PROBE_INTERVAL_MS: Final = 8_000
+"""The interval between the probes of a stranger. It is shorter than `WARN_AFTER_MS`, so that a
+warning rests on two probes."""
 NAMES_MAX: Final = 3
 """The number of names that a warning lists. The rest are only counted."""
 
@@ -53,6 +62,7 @@ class SearchWarnings:
         self._since_ms: dict[WarningKind, int] = {}
         """When the cause of each warning was first seen."""
         self._next_ms = 0
+        self._next_probe_ms = 0
 
     def tick(self, now: Now) -> None:
         """Raise the warnings whose cause has lasted for `WARN_AFTER_MS`, and clear resolved
@@ -61,6 +71,8 @@ class SearchWarnings:
             return
         self._next_ms = now.mono_ms + CHECK_INTERVAL_MS
         shared = self._shared
+        if not shared.members.all():
+            self._probe_strangers(now)
         present = {warning.kind: warning for warning in self._causes()}
         for kind in [kind for kind in self._since_ms if kind not in present]:
             del self._since_ms[kind]
@@ -80,24 +92,39 @@ class SearchWarnings:
         is_alone = any(kind is not WarningKind.PEER_REJECTED for kind in self._since_ms)
         return is_alone and bool(self._shared.members.alive())
 
+    def _probe_strangers(self, now: Now) -> None:
+        strangers = [it.address for it in self._table.entries if not it.dialled]
+        if strangers and now.mono_ms >= self._next_probe_ms:
+            self._next_probe_ms = now.mono_ms + PROBE_INTERVAL_MS
+            self._shared.outbox.outgoing += [Probe(it, is_stranger=True) for it in strangers]
+
     def _causes(self) -> Iterator[NodeWarning]:
         """The warnings whose cause is present now."""
-        refusing = [each for each in self._table.entries if each.state == _OTHER_COOKIE]
         if not self._shared.members.alive():
             left = self._shared.goodbyes()
             missing = [name for name in self._book.missing() if name not in left]
             if missing:
                 yield WarningKind.ISOLATED.of(names=_listed(missing))
-            elif not self._shared.members.all():
-                refusing += [each for each in self._table.entries if each.state == _OTHER_CLUSTER]
-                if self._first.is_missed and self._shared.settings.is_invited:
-                    yield WarningKind.INVITER_NOT_FOUND.of()
-                elif self._first.is_missed:
-                    yield WarningKind.NO_PEER_FOUND.of()
-        if refusing:
-            yield WarningKind.PEER_REJECTED.of(
-                names=_listed([_describe(each) for each in refusing])
-            )
+            elif self._first.is_missed and self._shared.settings.is_invited:
+                yield WarningKind.INVITER_NOT_FOUND.of()
+            elif self._first.is_missed:
+                yield WarningKind.NO_PEER_FOUND.of()
+        if refusing := [_describe(it) for it in self._table.entries if self._is_refusing(it)]:
+            yield WarningKind.PEER_REJECTED.of(names=_listed(refusing))
+
+    def _is_refusing(self, entry: CandidateEntry) -> bool:
+        """Whether the node at this address refuses this one, and that may be a fault."""
+        if entry.state not in (_OTHER_COOKIE, _OTHER_CLUSTER):
+            return False
+        is_alone = not self._shared.members.all()
+        is_running = entry.dialled or entry.is_listening
+        return entry.is_configured or self._was_member(entry) or (is_alone and is_running)
+
+    def _was_member(self, entry: CandidateEntry) -> bool:
+        """Whether this is the last address of a member that is not alive, and no node of another
+        name has announced it."""
+        away = self._book.away(None)
+        return any(it.address == entry.address and entry.name in (None, it.name) for it in away)
 
 
 def _describe(entry: CandidateEntry) -> str:

@@ -285,6 +285,20 @@ def test_probing_a_running_node_reports_nothing() -> None:
     play(act)
 
 
+def test_probing_a_stranger_reports_whether_it_runs() -> None:
+    async def act(scene: Scene) -> None:
+        node, client, absent = scene.station().bind(), scene.station(), unused_address()
+        for address in (node.address, absent):
+            client.transport.probe(address, is_stranger=True)
+        await until_async(lambda: len(client.links) == 2)
+        assert dict(client.links) == {
+            node.address: LinkState.OTHER_COOKIE,
+            absent: LinkState.REFUSED,
+        }
+
+    play(act)
+
+
 def test_subscription_and_link_recover_after_a_peer_restarts() -> None:
     async def act(scene: Scene) -> None:
         node, client = scene.station(echo=True).bind(), scene.station()

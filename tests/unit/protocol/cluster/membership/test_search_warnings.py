@@ -10,8 +10,8 @@ from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
-from tests.support.scripted import PORT, Stage
-from tests.support.watching import state, warns
+from tests.support.scripted import PORT, Box, Stage
+from tests.support.watching import candidates, state, status, warns
 
 ELSEWHERE = Address("10.9.9.9", PORT)
 
@@ -112,15 +112,97 @@ def test_a_node_with_no_configured_peer_but_itself_does_not_warn() -> None:
     assert not warns(b, WarningKind.NO_PEER_FOUND)
 
 
-def test_nodes_with_another_cookie_are_reported_while_they_are_present() -> None:
+MISMATCHES = [LinkFailure.OTHER_COOKIE, LinkFailure.OTHER_CLUSTER]
+
+
+def answer_probes(stage: Stage, box: Box, failure: LinkFailure, seconds: int) -> int:
+    """Let time pass, and give this result to each probe of `ELSEWHERE`. Returns their number."""
+    probes = []
+    stage._answer_connection = lambda _, address: probes.append(address)
+    count = 0
+    for _ in range(seconds):
+        stage.pass_ms(1_000)
+        if ELSEWHERE in probes:
+            count += 1
+            probes.clear()
+            box.observe(ConnectionFailed(ELSEWHERE, failure))
+    return count
+
+
+@pytest.mark.parametrize("mismatch", MISMATCHES)
+@pytest.mark.parametrize("has_member_left", [False, True])
+def test_a_stranger_is_only_listed_by_a_node_that_has_met_a_member(
+    mismatch: LinkFailure, has_member_left: bool
+) -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    if has_member_left:
+        b.submit(Leave())
+    a.observe(Candidate(ELSEWHERE, "mdns", "b", mismatch))
+    assert answer_probes(stage, a, LinkFailure.OTHER_COOKIE, 13) == 0
+    assert status(a).verdict.state == "ok"
+    assert candidates(a)[str(ELSEWHERE)] == mismatch.value
+
+
+@pytest.mark.parametrize("mismatch", MISMATCHES)
+@pytest.mark.parametrize("end", [LinkFailure.REFUSED, LinkFailure.TIMEOUT])
+def test_a_node_that_is_alone_warns_of_a_stranger_only_while_that_runs(
+    mismatch: LinkFailure, end: LinkFailure
+) -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary", mismatch))
+    assert answer_probes(stage, a, LinkFailure.OTHER_COOKIE, 14) == 2
+    assert warns(a, WarningKind.PEER_REJECTED, names="gary at 10.9.9.9:7744")
+    answer_probes(stage, a, end, 10)
+    assert status(a).verdict.state == "ok"
+    assert candidates(a)[str(ELSEWHERE)] == mismatch.value
+
+
+def test_the_announcement_of_a_stranger_that_has_gone_causes_no_warning() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE))
+    answer_probes(stage, a, LinkFailure.OTHER_COOKIE, 2)
+    answer_probes(stage, a, LinkFailure.REFUSED, 15)
+    assert not a.has_logged("refusing")
+
+
+def test_the_announcement_of_a_node_with_the_same_cookie_that_has_gone_causes_no_warning() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start()
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary"))
+    stage.pass_ms(15_000)
+    assert status(a).verdict.state == "ok"
+
+
+@pytest.mark.parametrize("mismatch", MISMATCHES)
+def test_a_configured_address_with_a_mismatch_is_reported_until_it_is_withdrawn(
+    mismatch: LinkFailure,
+) -> None:
     stage = Stage()
     a, _ = stage.found("a", "b")
-    a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE))
+    a.observe(Candidate(ELSEWHERE, "static"))
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary", mismatch))
     stage.pass_ms(12_000)
     assert warns(a, WarningKind.PEER_REJECTED, names="gary at 10.9.9.9:7744")
-    a.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_COOKIE, gone=True))
+    a.observe(Candidate(ELSEWHERE, "static", gone=True))
     stage.pass_ms(2_000)
     assert not warns(a, WarningKind.PEER_REJECTED)
+
+
+@pytest.mark.parametrize(("name", "is_reported"), [("c", True), ("stranger", False)])
+def test_a_member_that_returns_with_another_cookie_is_reported(
+    name: str, is_reported: bool
+) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b")
+    c = stage.box("c", 3).start(knows=["a"], has_peers=True)
+    stage.pass_ms(2_000)
+    c.stop()
+    a.observe(Candidate(c.address, "mdns", name, LinkFailure.OTHER_COOKIE))
+    stage.pass_ms(14_000)
+    assert warns(a, WarningKind.PEER_REJECTED) is is_reported
 
 
 def test_a_repeatedly_failing_handshake_is_reported() -> None:
@@ -131,17 +213,6 @@ def test_a_repeatedly_failing_handshake_is_reported() -> None:
         stage.pass_ms(1_000)
         a.observe(ConnectionFailed(ELSEWHERE, LinkFailure.OTHER_COOKIE))
     assert warns(a, WarningKind.PEER_REJECTED, names="10.9.9.9:7744")
-
-
-def test_another_cluster_on_the_network_is_reported_only_by_a_node_without_members() -> None:
-    stage = Stage()
-    a, _ = stage.found("a", "b")
-    c = stage.box("c", 3).start()
-    for box in (a, c):
-        box.observe(Candidate(ELSEWHERE, "mdns", "gary", LinkFailure.OTHER_CLUSTER))
-    stage.pass_ms(12_000)
-    assert not warns(a, WarningKind.PEER_REJECTED)
-    assert warns(c, WarningKind.PEER_REJECTED)
 
 
 @pytest.mark.slow
