@@ -24,7 +24,7 @@ from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import GONE, LEFT, Member
+from parkingd.protocol.members import GONE, Member
 from parkingd.protocol.values.limits import HOPS_MAX
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk
 
@@ -194,7 +194,7 @@ class Forwarding:
         owner = claim.target or claim.owner
         member = shared.members.get(owner)
         is_in_sight = member is not None and (
-            shared.is_linked(member) or member.state is LEFT or member.refused_ms is not None
+            shared.is_linked(member) or (member.has_ended and owner not in shared.heard_by_others)
         )
         if is_in_sight or owner == shared.settings.name:
             return owner, []

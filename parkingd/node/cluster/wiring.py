@@ -50,7 +50,9 @@ def _wire_membership(parts: Parts, mediator: Mediator, readiness: Readiness, now
         shared, parts.failure_detector, parts.claims, readiness.may_mint, readiness.may_claim
     )
     parts.peering = Peering(shared, mediator, now)
-    parts.expected_members = ExpectedMembers(shared, parts.peering.book, now)
+    parts.expected_members = ExpectedMembers(
+        shared, parts.failure_detector, parts.peering.book, now
+    )
     parts.lot_announcement = LotAnnouncement(shared, parts.peering, parts.gates)
 
 

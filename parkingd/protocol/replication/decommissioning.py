@@ -43,6 +43,8 @@ class Decommissioning:
             and replica not in current
         ]
         is_alive = name == shared.settings.name or (member is not None and member.state is ALIVE)
+        if not is_alive and name in shared.heard_by_others:
+            is_alive, gone = True, []  # This node cannot tell which replica id is the current one.
         if gone:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"
@@ -86,6 +88,7 @@ class Decommissioning:
             if (
                 member.ephemeral
                 and member.state is not ALIVE
+                and member.name not in shared.heard_by_others
                 and member.last_heard_ms < limit_ms
                 and member.replica in metadata.names
                 and member.replica not in metadata.released

@@ -66,6 +66,7 @@ def _unpack(fields: Fields, _: ReplicaId) -> Heartbeat:
         _sightings(fields[13]) if len(fields) > 13 else (),
         checks.boolean(fields[14], "commit") if len(fields) > 14 else False,
         _correction_s(fields[15]) if len(fields) > 15 else 0,
+        _unreached(fields[16]) if len(fields) > 16 else (),
     )
 
 
@@ -75,6 +76,10 @@ def _correction_s(value: object) -> int:
 
 def _watchers(value: object) -> tuple[str, ...]:
     return tuple(map(checks.name, checks.array(value, WATCHERS_MAX, "watchers")))
+
+
+def _unreached(value: object) -> tuple[str, ...]:
+    return tuple(map(checks.name, checks.array(value, SUSPICIONS_MAX, "unreached")))
 
 
 def _flat(pairs: Iterable[tuple[int, int | str]]) -> Fields:

@@ -198,6 +198,7 @@ LATER: dict[str, msg.Message] = {
     "message/Heartbeat/correction": msg.Heartbeat(
         4_001, 300, WALL_MS, is_clock_wrong=True, correction_s=-3_600
     ),
+    "message/Heartbeat/unreached": msg.Heartbeat(4_001, 300, WALL_MS, unreached=("hoek",)),
     "message/EnterAsk/via": msg.EnterAsk(
         15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
     ),

@@ -50,7 +50,7 @@ class GateRows:
         record = self._shared.replica.state.metadata
         claim = self._claims.greatest(gate)
         if claim is not None and claim.phase != PHASE_RELEASED and not names:
-            names = (claim.owner,) if claim.owner in self._shared.heard_by_others else ()
+            names = (claim.owner,) if self._claims.is_heard_by_others(claim) else ()
         owner, state, target = _served_by(claim, names, live)
         timetable = record.modes.timetable(gate)
         mode = timetable.mode(time)
@@ -88,8 +88,15 @@ class GateRows:
         self._since_ms = {gate: self._since_ms.get(gate, now.mono_ms) for gate in faulty}
         due = {gate for gate, ms in self._since_ms.items() if now.mono_ms - ms >= FAILOVER_MS}
         for state, kind in _WARNINGS.items():
+            if state == UNOWNED and self._can_any_serve(now):
+                continue  # That node takes the gate over when a car arrives.
             if gates := tuple(row.gate for row in rows if row.state == state and row.gate in due):
                 yield kind.of(**_listed(gates), are="is" if len(gates) == 1 else "are")
+
+    def _can_any_serve(self, now: Now) -> bool:
+        """Whether this node, or a member that it hears, is eligible to own gates."""
+        heard = (self._shared.settings.name, *(it.name for it in self._shared.peers_in_lot()))
+        return not self._gates.live(now).keys().isdisjoint(heard)
 
 
 def _served_by(

@@ -142,6 +142,10 @@ class Claims:
             return True
         return has_ended
 
+    def is_heard_by_others(self, claim: Claim) -> bool:
+        """Whether only other nodes hear the incarnation that made this claim."""
+        return self._failure_detector.indirect_nodes.is_alive(*claimant(claim))
+
     def watch_owners(self, now: Now) -> list[int]:
         """Let the failure detector track every gate owner whose state the membership table does not
         know. Returns since when each is tracked."""

@@ -94,6 +94,7 @@ class HeartbeatSender:
             failure_detector.sightings.to_report(now),
             self._is_commit_overdue(now),
             round((shared.clock.cluster_time_ms(now) - now.wall_ms) / 1000),
+            failure_detector.unreached,
         )
         if thinning.every == 1 or self._must_publish(beat, now):
             self._published = beat

@@ -165,7 +165,7 @@ class ConnectionReversal:
         members = map(self._shared.members.get, self._leases)
         self._shared.outbox.copies_to = [member.link for member in members if member is not None]
         others = {name for report, _ in self._leases.values() for name in report.others}
-        self._shared.heard_by_others = {it for it in others if self._shared.members.get(it) is None}
+        self._shared.undiallable_nodes = others - {it.name for it in self._shared.members.alive()}
 
     def _own_warnings(self) -> list[NodeWarning]:
         """One warning for each address of this node that members cannot reach."""

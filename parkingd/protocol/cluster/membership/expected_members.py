@@ -5,12 +5,14 @@ members: every node that has joined and was not forgotten.
 
 - An awaited member is listed even if this process has never reached it: as suspect at first, and as
   dead after `CONNECT_MS`.
+- A member that only other nodes hear is suspect, until the failure detector finds it dead
+  (`indirect_nodes`). It is alive if no link is expected, because neither node can be dialled.
 - A silent member whose goodbye is in the replicated state has left, whether or not this process
   heard the goodbye.
 - A forgotten member is not listed unless it returns.
 
-An awaited member is *missing*, which is a warning, once it has been silent for `CONNECT_MS`, or for
-`STOPPED_MS` after a goodbye.
+An awaited member is *missing*, which is a warning, once no node has heard it for `CONNECT_MS`, or
+for `STOPPED_MS` after a goodbye.
 """
 
 from __future__ import annotations
@@ -19,8 +21,10 @@ from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState
+from parkingd.protocol.values.limits import SUSPICIONS_MAX
 from parkingd.protocol.wire.messages import Whereabouts
 
 CONNECT_MS: Final = 10_000
@@ -46,10 +50,23 @@ class Unreached(NamedTuple):
 class ExpectedMembers:
     """The members that `members`, `status` and `digest` show."""
 
-    def __init__(self, shared: NodeContext, book: AddressBook, now: Now) -> None:
+    def __init__(
+        self, shared: NodeContext, detector: FailureDetector, book: AddressBook, now: Now
+    ) -> None:
         self._shared = shared
+        self._detector = detector
         self._book = book
         self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)
+
+    def tick(self, now: Now) -> None:
+        """Ask the members whether they hear the awaited nodes that this node cannot suspect. Call
+        this once a second."""
+        due_ms = now.mono_ms - self._shared.settings.dead_after_ms
+        names = {it.name for it in self.unreached(now) if it.since_ms <= due_ms}
+        names |= self._since_ms.keys() & {it.name for it in self.reached() if it.state is LEFT}
+        if names:
+            names -= self._shared.goodbyes().keys()
+        self._detector.unreached = tuple(sorted(names)[:SUSPICIONS_MAX])
 
     def reached(self) -> list[Member]:
         """The membership table without the forgotten members. An ephemeral node forgets itself
@@ -63,13 +80,13 @@ class ExpectedMembers:
 
     def unreached(self, now: Now) -> list[Unreached]:
         """The members that the replicated state names, but that this process has not reached since
-        it started. They are not in the membership table."""
-        awaited = self._awaited()
+        it started, or only under a replica id that is forgotten."""
+        awaited, reached = self._awaited(), {member.name for member in self.reached()}
         self._since_ms = {name: self._since_ms.get(name, now.mono_ms) for name in awaited}
         return [
             Unreached(name, awaited[name], since_ms, self._book.get(name))
             for name, since_ms in self._since_ms.items()
-            if self._shared.members.get(name) is None
+            if name not in reached
         ]
 
     def states(self, now: Now) -> dict[str, MemberState]:
@@ -77,11 +94,33 @@ class ExpectedMembers:
         states = {member.name: member.state for member in self.reached()}
         for each in self.unreached(now):
             states[each.name] = DEAD if now.mono_ms - each.since_ms >= CONNECT_MS else SUSPECT
-            if each.name in self._shared.heard_by_others:
-                states[each.name] = ALIVE
-        if silent := {name for name in states if states[name] in (SUSPECT, DEAD)}:
+        for name in [name for name in states if states[name] is not ALIVE]:
+            states[name] = self._state_by_witnesses(name) or states[name]
+        silent = {name for name in states if states[name] in (SUSPECT, DEAD)}
+        if silent := silent - self._shared.heard_by_others:
             states |= dict.fromkeys(silent & self._shared.goodbyes().keys(), LEFT)
         return dict(sorted(states.items()))
+
+    def _state_by_witnesses(self, name: str) -> MemberState | None:
+        """The state of a node that others have heard more recently than this node."""
+        if name in self._shared.undiallable_nodes:
+            return ALIVE
+        node = self._detector.indirect_nodes.get(name)
+        if node is None:
+            return None
+        return SUSPECT if node.is_alive else DEAD
+
+    def unlinked(self, now: Now) -> list[str]:
+        """The names of the members that run, but whose link to this node is broken. A node that was
+        not a live member gets `CONNECT_MS` to connect."""
+        suspects = self._detector.unconfirmed_suspects(now)
+        names = []
+        for name, state in self.states(now).items():
+            node = self._detector.indirect_nodes.get(name)
+            is_overdue = node is not None and now.mono_ms - node.since_ms >= CONNECT_MS
+            if state is SUSPECT and (name in suspects or is_overdue):
+                names.append(name)
+        return names
 
     def missing(self, now: Now) -> list[str]:
         """The names of the members that have been dead or stopped for too long, and are not
@@ -113,7 +152,9 @@ class ExpectedMembers:
         return [name for name in states if states[name] is LEFT and name in self._since_ms]
 
     def silent_ms(self, name: str, now: Now) -> int:
-        """For how long this process has not heard a listed member."""
+        """For how long no node is known to have heard a listed member."""
+        if (node := self._detector.indirect_nodes.get(name)) is not None:
+            return now.mono_ms - node.sighted_ms
         member = self._shared.members.get(name)
         return now.mono_ms - (self._since_ms[name] if member is None else member.last_heard_ms)
 

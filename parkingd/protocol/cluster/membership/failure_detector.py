@@ -29,6 +29,7 @@ dead after 1 s. So all members detect the failure together with the watchers, an
 other node that fell silent at the same time, as in a partition.
 
 `unknown_nodes` tracks suspicions of nodes that are not members here, and of ended incarnations.
+`indirect_nodes` tells the reports which nodes run although this node does not hear them.
 """
 
 from __future__ import annotations
@@ -39,6 +40,7 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Probe
 from parkingd.protocol.cluster.membership.heartbeat_thinning import HeartbeatThinning
+from parkingd.protocol.cluster.membership.indirect_nodes import IndirectNodes
 from parkingd.protocol.cluster.membership.sightings import Sightings
 from parkingd.protocol.cluster.membership.unknown_nodes import UnknownNodes
 from parkingd.protocol.context.node_context import NodeContext
@@ -63,6 +65,9 @@ class FailureDetector:
         self._unknown_nodes = UnknownNodes(shared)
         self.thinning = HeartbeatThinning(shared)
         self.sightings = Sightings(shared)
+        self.indirect_nodes = IndirectNodes(shared, self.sightings, self._is_indirect_node_dead)
+        self.unreached: tuple[str, ...] = ()
+        """The value of `Heartbeat.unreached`. `ExpectedMembers` sets it."""
         self.calls = 0
         """The greatest roll call number that this node has issued or received."""
         self._roll_call_ms = 0
@@ -108,7 +113,7 @@ class FailureDetector:
         fresh_ms = shared.settings.suspicion_fresh_ms + member.pause_ms
         is_watched = beat.every == 1 or shared.settings.name in beat.watchers
         member.pause_ms = 0 if is_watched else beat.every * shared.settings.heartbeat_ms
-        member.calls, member.every = beat.calls, beat.every
+        member.calls, member.every, member.unreached = beat.calls, beat.every, beat.unreached
         is_called = beat.calls > self.calls
         if is_called:
             self._join_roll_call(beat.calls, now)
@@ -214,16 +219,23 @@ class FailureDetector:
     def watch_owner(self, name: str, incarnation: int, now: Now) -> int:
         """Track a gate owner that is not a member here. Returns the time from which its silence
         counts, in monotonic milliseconds."""
-        return self._unknown_nodes.owner(name, incarnation, now).since_ms
+        return self._unknown_nodes.watch(name, incarnation, now).since_ms
 
     def is_unknown_node_gone(self, name: str, incarnation: int, now: Now) -> bool:
-        """Whether a gate owner that is not a member here is dead, by the same rules as a member.
+        """Whether a tracked node that is not a member here is dead, by the same rules as a member.
         The suspicions of other members count too, because they imply an earlier silence."""
         node = self._unknown_nodes.get(name, incarnation)
         if node is None:
             return False
         is_silent = self._unknown_nodes.is_silent(node, now)
         return is_silent and self._is_confirmed(name, incarnation, node.refutation, now)
+
+    def _is_indirect_node_dead(self, name: str, incarnation: int, now: Now) -> bool:
+        member = self._shared.members.get(name)
+        if member is not None and member.incarnation == incarnation:
+            return self._is_confirmed(name, incarnation, member.refutation, now)
+        self._unknown_nodes.watch(name, incarnation, now)
+        return self.is_unknown_node_gone(name, incarnation, now)
 
     # --- state transitions ---------------------------------------------------------------
 
@@ -238,6 +250,7 @@ class FailureDetector:
         if self._claimants or not self._are_unchanged(members, now):
             yield from self._update_each(members, now)
             self._claimants.clear()
+        self.indirect_nodes.update(now)
         self._unknown_nodes.forget(now)
         self._next_ms = self._next_check_ms(now.mono_ms)
 

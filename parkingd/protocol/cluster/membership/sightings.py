@@ -5,16 +5,19 @@ chain, all neighbours of one end confirm a suspicion of the other end, although 
 while a member suspects a node, every node reports the latest heartbeat of that node that it knows
 of, directly or from such a report (van Renesse, Minsky and Hayden 1998). Only a greater heartbeat
 number counts as news, so reports that circulate cannot keep a dead node alive.
+
+A member may not know the suspect's current incarnation, or may never have reached the node
+(`Heartbeat.unreached`). So sightings are requested by name.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import ALIVE, Member
+from parkingd.protocol.members import Member
 from parkingd.protocol.values.limits import SIGHTINGS_MAX
 from parkingd.protocol.wire.messages import Sighting
 
@@ -54,18 +57,28 @@ class Sightings:
         latest = self._latest.get((name, incarnation))
         return latest is not None and now.mono_ms - latest.at_ms < FRESH_MS
 
+    def fresh(self, now: Now) -> Iterator[tuple[str, int, int]]:
+        """Name and incarnation of each node that `is_sighted`, and the time of its heartbeat."""
+        for (name, incarnation), (_, at_ms) in self._latest.items():
+            if self.is_sighted(name, incarnation, now):
+                yield name, incarnation, at_ms
+
     def to_report(self, now: Now) -> tuple[Sighting, ...]:
-        """The sightings for this node's heartbeat: those of the nodes that a member suspects."""
-        suspects = {key for member in self._shared.members.alive() for key in member.suspicions}
-        sightings = []
-        for key in sorted(suspects):
-            member = self._member(*key)
-            if member is not None and member.state is ALIVE and member.beat:
-                beat, at_ms = member.beat, member.beat_ms
-            else:
-                beat, at_ms = self._latest.get(key, (0, 0))
-            if beat and now.mono_ms - at_ms < FRESH_MS:
-                sightings.append(Sighting(*key, beat, now.mono_ms - at_ms))
+        """The sightings for this node's heartbeat: those of the nodes that a member suspects, or
+        has not reached."""
+        alive = self._shared.members.alive()
+        names = {name for member in alive for name, _ in member.suspicions}
+        names.update(name for member in alive for name in member.unreached)
+        if not names:
+            return ()
+        beats = self._latest | {
+            (it.name, it.incarnation): _ReportedBeat(it.beat, it.beat_ms) for it in alive if it.beat
+        }
+        sightings = [
+            Sighting(name, incarnation, beat, now.mono_ms - at_ms)
+            for (name, incarnation), (beat, at_ms) in sorted(beats.items())
+            if name in names and now.mono_ms - at_ms < FRESH_MS
+        ]
         return tuple(sightings[:SIGHTINGS_MAX])
 
     def _member(self, name: str, incarnation: int) -> Member | None:

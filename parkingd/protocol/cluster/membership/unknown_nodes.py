@@ -1,8 +1,8 @@
 """Failure detection for unknown nodes and for incarnations that have ended.
 
-A claim may name a node that was never a member here. Such an *unknown node* is suspected and
-confirmed by the rules of `failure_detector`. Otherwise the gates of a machine that is gone for good
-would never be reassigned.
+A claim or a sighting may name a node that was never a member here. Such an *unknown node* is
+suspected and confirmed by the rules of `failure_detector`. Otherwise the gates of a machine that is
+gone for good would never be reassigned.
 
 An incarnation has ended when its node has left or restarted. A member that missed this still
 suspects the incarnation, and the nodes that know of the end confirm the suspicion.
@@ -32,14 +32,14 @@ HEARD_MS: Final = 5_000
 here, not its heartbeats: in a lot of two nodes, up to 2.4 s apart. If halved, the node is declared
 dead after one lost request."""
 EXPIRY_MS: Final = 15_000
-"""An unknown node is dropped when no claim or suspicion has named it for this long."""
+"""An unknown node is dropped when nothing has named it for this long."""
 
 _by_key: Final = itemgetter(0)
 
 
 @dataclass(slots=True)
 class UnknownNode:
-    """A node that a claim or a suspicion names, but that is not a member here."""
+    """A node that a claim, a sighting or a suspicion names, but that is not a member here."""
 
     refutation: int
     since_ms: int
@@ -56,8 +56,8 @@ class UnknownNode:
     or its replies are lost."""
     accused_ms: int = 0
     """When the most recent suspicion of the node began."""
-    owner_ms: int | None = None
-    """When a claim last named the node. Suspicions do not update this."""
+    watched_ms: int | None = None
+    """When this node last needed to know whether the node runs. Suspicions do not update this."""
     refused: bool = False
 
 
@@ -111,13 +111,13 @@ class UnknownNodes:
         node.refutation = max(node.refutation, suspicion.refutation)
         node.refused |= suspicion.refused
 
-    def owner(self, name: str, incarnation: int, now: Now) -> UnknownNode:
-        """Record that a claim names this node, and start to track it if necessary."""
+    def watch(self, name: str, incarnation: int, now: Now) -> UnknownNode:
+        """Track a node that a claim or a sighting names, and suspect it while it is silent."""
         node = self._nodes.get((name, incarnation))
         if node is None:
             node = UnknownNode(0, now.mono_ms, now.mono_ms)
             self._nodes[name, incarnation] = node
-        node.owner_ms = node.named_ms = now.mono_ms
+        node.watched_ms = node.named_ms = now.mono_ms
         return node
 
     def heard(self, sender: Sender, now: Now) -> None:
@@ -191,11 +191,11 @@ class UnknownNodes:
         too, although this node never knew the suspect."""
         if was_heard(node, now):
             return False
-        is_owner = node.owner_ms is not None and now.mono_ms - node.owner_ms < ECHO_MS
+        is_watched = node.watched_ms is not None and now.mono_ms - node.watched_ms < ECHO_MS
         if self._is_suspected(node, now):
-            return is_owner or _is_echo_period(now.mono_ms - node.accused_ms)
+            return is_watched or _is_echo_period(now.mono_ms - node.accused_ms)
         known_ms = now.mono_ms - node.since_ms
-        return is_owner and known_ms >= self._shared.settings.suspect_after_ms
+        return is_watched and known_ms >= self._shared.settings.suspect_after_ms
 
     def forget(self, now: Now) -> None:
         """Drop the unknown nodes that were not named for `EXPIRY_MS`."""

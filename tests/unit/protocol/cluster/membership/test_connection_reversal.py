@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.commands import AskToEnter, WaitFor
 from parkingd.protocol.api.facts import LinkFailure
+from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Decision
+from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from parkingd.protocol.members import ALIVE, DEAD
 from parkingd.protocol.wire.messages import Address, Hello, Pull, Unreachable
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
-from tests.support.watching import warns
+from tests.support.watching import status, warns
 
 TIMEOUT, REFUSED = LinkFailure.TIMEOUT, LinkFailure.REFUSED
 BOTH = {PORT: TIMEOUT, PUB_PORT: TIMEOUT}
@@ -122,8 +124,28 @@ def test_two_lanes_behind_one_router_are_told_apart() -> None:
     assert not warns(one, WarningKind.MEMBER_MISSING)
     assert not warns(one, WarningKind.GATES_UNOWNED)
     two.stop()
-    stage.pass_ms(4_000)
+    stage.pass_ms(3_000)
+    assert dict(status(one).members)["dead"] == 1
+    stage.pass_ms(CONNECT_MS)
     assert warns(one, WarningKind.MEMBER_MISSING)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("have_met", [False, True])
+def test_lanes_that_only_dial_out_need_no_link_to_each_other(have_met: bool) -> None:
+    stage, office = an_office()
+    stage.partitions = {frozenset(("one", "two"))} if not have_met else set()
+    lanes = [a_lane(stage, name, {}, dials_out_only=True) for name in ("one", "two")]
+    stage.pass_ms(5_000)
+    stage.partitions = {frozenset(("one", "two"))}
+    for lane in lanes:
+        lane.blocked_ports = dict(BOTH)
+    stage.pass_ms(CONNECT_MS + 5_000)
+    for box in (office, *lanes):
+        assert (dict(status(box).members)["alive"], status(box).warnings) == (3, ())
+        handle = box.submit(WaitFor((Condition("members", 3, False),)))
+        stage.pass_ms(300)
+        assert box.answer(handle).met
 
 
 def test_an_office_that_lost_its_disk_takes_a_snapshot_from_the_lane() -> None:
