@@ -292,6 +292,7 @@ class Run:
             ("claims", checkers.owners.claims),
             ("moves", checkers.owners.moves),
             ("views_checked", checkers.owners.checked),
+            ("indirect_reports_checked", checkers.reports.indirect),
             ("declared_dead", checkers.deaths.declared),
             ("pulses", checkers.relay.count),
             ("holds", checkers.relay.holds),

@@ -51,8 +51,14 @@ def partitions(options: Options, rng: random.Random) -> Options:
 
 @kind(2 / 3)
 def broken_links(options: Options, rng: random.Random) -> Options:
-    """single links break or flap, often in one direction, or all but a chain or a star"""
-    return _with(options, rng, link=15, flap=30, topology=30, one_way=40)
+    """single links break or flap, often in one direction, or all but a chain or a star; a node
+    restarts behind a broken link
+    """
+    options = _with(options, rng, link=15, flap=30, topology=30, one_way=40)
+    may_restart = options.is_storm or {"broken-links", "restarts"} >= set(options.kinds)
+    if may_restart and not options.share and rng.random() < 1 / 2:
+        return _with(options, rng, restart_unlinked=40)
+    return options
 
 
 @kind(2 / 3)

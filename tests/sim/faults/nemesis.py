@@ -58,6 +58,7 @@ class Nemesis:
             "crash_after_commit": self._crash_after_commit,
             "power_cut": self._cut_power,
             "restart": self._restart,
+            "restart_unlinked": self._restart_unlinked,
             "leave": self._leave,
             "reboot_apart": self._reboot_apart,
             "pause": self._pause,
@@ -267,6 +268,15 @@ class Nemesis:
             cluster.at(cluster.time_ms + down_ms + rng.randrange(100), self._start, machine)
         if len(machines) == 2:
             cluster.swap_addresses(*machines)
+
+    def _restart_unlinked(self, rng: random.Random) -> None:
+        """Restart a process whose link to one other node is broken, so that the two do not meet."""
+        cluster = self.cluster
+        machine, other = rng.sample(cluster.machines, 2)
+        if machine.node is not None:
+            cluster.kill(machine, keep=not machine.settings.ephemeral, torn=False)
+            self._links.unlink(machine.index, other.index, rng.randrange(10_000, 25_000))
+            cluster.at(cluster.time_ms + rng.choice((30, 1_200)), self._start, machine)
 
     def _is_renaming_safe(self, machine: Machine) -> bool:
         """Whether the node runs and its name is short enough to be extended. A clone would become
