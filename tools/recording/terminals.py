@@ -20,7 +20,7 @@ from parkingd.cli.top.ink import Cell, Row, cells
 WIDTH: Final = 96
 PROMPT: Final = "$ "
 
-_COLOUR_NAMES: Final = {number: name for name, number in ANSI_COLOR_NAMES.items()}
+_COLOUR_NAMES: Final = {number: name for name, number in ANSI_COLOR_NAMES.items() if number < 16}
 
 
 class Terminals:
@@ -36,6 +36,7 @@ class Terminals:
             "XDG_RUNTIME_DIR": str(self._home),
             "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
             "LANG": "C.UTF-8",
+            "COLORTERM": "truecolor",
         }
         command = ["tmux", "-S", str(self._home / "tmux"), "-f", os.devnull, *words]
         return subprocess.check_output(command, env=environment, cwd=self._home, encoding="utf-8")
@@ -61,9 +62,9 @@ class Terminals:
 
 
 def _with_named_colour(cell: Cell) -> Cell:
-    """Replace the number of an ANSI colour with its name, as the dashboard's own styles have."""
+    """Replace the number of a basic colour with its name, as the dashboard's own styles have."""
     colour = cell.style.color
-    if colour is None or colour.number is None:
+    if colour is None or colour.number not in _COLOUR_NAMES:
         return cell
     return Cell(cell.text, cell.style + Style(color=_COLOUR_NAMES[colour.number]))
 

@@ -27,6 +27,7 @@ from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
 from typing import Final, TextIO
 
+from parkingd.cli.text.colours import coloured
 from parkingd.cli.text.queued_output import QueuedStream
 from parkingd.system.time_zones import machine_zone
 
@@ -39,7 +40,13 @@ recently is evicted first.
 _PRIORITIES: Final = {"DEBUG": "<7>", "WARNING": "<4>", "ERROR": "<3>", "CRITICAL": "<2>"}
 """journald takes these prefixes off a line: see sd-daemon(3). Its default is info."""
 
-_COLOURS: Final = {"debug": "2", "info": "32", "warning": "33", "error": "31", "critical": "31;1"}
+_STYLES: Final = {
+    "debug": "dim",
+    "info": "good",
+    "warning": "warn",
+    "error": "bad",
+    "critical": "critical",
+}
 _QUIET_LIBRARIES: Final = ("zeroconf",)
 """These libraries warn about conditions that the daemon already reports."""
 
@@ -179,8 +186,8 @@ class _TextFormatter(_EventFormatter):
         at = datetime.fromtimestamp(record.created, machine_zone())
         level = record.levelname.lower()
         shown = f"{level.upper():<7}"
-        if self._colour and level in _COLOURS:
-            shown = f"\x1b[{_COLOURS[level]}m{shown}\x1b[0m"
+        if self._colour and level in _STYLES:
+            shown = coloured(shown, _STYLES[level])
         words = [f"{at:%H:%M:%S}.{at.microsecond // 1000:03}", shown, _line(record.getMessage())]
         values = self.values(record).items()
         words += [f"{key}={_word(value)}" for key, value in values if value is not None]

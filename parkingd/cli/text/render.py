@@ -16,6 +16,7 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
+from parkingd.cli.text import colours
 from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
 from parkingd.cli.text.modes import gate_mode_note, source_note, with_admission_note
@@ -114,37 +115,37 @@ _HIDDEN: Final = frozenset(
 """Fields that tables leave out: warnings go to standard error, codes and counters are for
 programs, a change names its settings in a sentence, and a verdict has its own first line."""
 
-_COLOURS: Final[Mapping[str, int]] = {
-    "admitted": 32,
-    "alive": 32,
-    "open": 32,
-    "connected": 32,
-    "self": 32,
-    "served": 32,
-    "ok": 32,
-    "waiting": 33,
-    "warning": 33,
-    "wrong_clock": 33,
-    "reads_badly": 33,
-    "offline": 31,
-    "silent": 31,
-    "critical": 31,
-    "suspect": 33,
-    "almost_full": 33,
-    "trying": 33,
-    "moving": 33,
-    "dead": 31,
-    "full": 31,
-    "closed": 31,
-    "refused": 31,
-    "timeout": 31,
-    "nxdomain": 31,
-    "servfail": 31,
-    "no_resolver": 31,
-    "unowned": 31,
-    "contested": 31,
-    "denied": 31,
-    "deny": 31,
+_STYLES: Final[Mapping[str, str]] = {
+    "admitted": "good",
+    "alive": "good",
+    "open": "good",
+    "connected": "good",
+    "self": "good",
+    "served": "good",
+    "ok": "good",
+    "waiting": "warn",
+    "warning": "warn",
+    "wrong_clock": "warn",
+    "reads_badly": "warn",
+    "offline": "bad",
+    "silent": "bad",
+    "critical": "bad",
+    "suspect": "warn",
+    "almost_full": "warn",
+    "trying": "warn",
+    "moving": "warn",
+    "dead": "bad",
+    "full": "bad",
+    "closed": "bad",
+    "refused": "bad",
+    "timeout": "bad",
+    "nxdomain": "bad",
+    "servfail": "bad",
+    "no_resolver": "bad",
+    "unowned": "bad",
+    "contested": "bad",
+    "denied": "bad",
+    "deny": "bad",
 }
 
 _DENIED: Final[Mapping[str, str]] = {
@@ -487,8 +488,7 @@ def _letter_width(letter: str) -> int:
 
 def in_colour(word: str) -> str:
     """The word in the colour of its state, if that state has a colour."""
-    number = _COLOURS.get(word)
-    return word if number is None else f"\x1b[{number}m{word}\x1b[0m"
+    return colours.coloured(word, _STYLES[word]) if word in _STYLES else word
 
 
 def _items(document: Document) -> Iterable[Document]:

@@ -15,13 +15,17 @@ from itertools import groupby
 from typing import Final, NamedTuple, TypeAlias
 
 from rich.cells import cell_len, set_cell_size
-from rich.color import ColorSystem
+from rich.color import Color, ColorSystem
 from rich.style import Style
 from rich.text import Text
+
+from parkingd.cli.text.colours import DARK_ORANGE, has_256_colours
 
 Line: TypeAlias = Text
 Part: TypeAlias = str | tuple[str, str]
 """Text, or text with a key of `PALETTE`."""
+
+WARNING_COLOUR: Final = Color.from_ansi(DARK_ORANGE)
 
 PALETTE: Final[Mapping[str, Style]] = {
     "plain": Style(),
@@ -31,9 +35,9 @@ PALETTE: Final[Mapping[str, Style]] = {
     "title": Style(color="cyan"),
     "focus": Style(color="cyan", bold=True, reverse=True),
     "good": Style(color="green"),
-    "warn": Style(color="yellow", bold=True),
+    "warn": Style(color=WARNING_COLOUR, bold=True),
     "bad": Style(color="red", bold=True),
-    "warn badge": Style(color="yellow", bold=True, reverse=True),
+    "warn badge": Style(color=WARNING_COLOUR, bold=True, reverse=True),
     "bad badge": Style(color="red", bold=True, reverse=True),
     "badge": Style(bold=True, reverse=True),
     "in": Style(color="green"),
@@ -42,7 +46,7 @@ PALETTE: Final[Mapping[str, Style]] = {
     "curve": Style(color="cyan", dim=True),
     "over": Style(color="red", dim=True),
 }
-"""The styles use only the 16 ANSI colours, so they follow the user's theme."""
+"""Except for warnings, the styles use the 16 ANSI colours, so they follow the user's theme."""
 
 
 class Glyphs(NamedTuple):
@@ -172,6 +176,7 @@ class Ink:
         """Without ``colour``, only bold, dim and reverse attributes are written."""
         self._colour = colour
         self._encoding = encoding
+        self._has_256_colours = has_256_colours()
 
     def text_of(self, row: Iterable[Cell]) -> str:
         """The cells with their escape sequences, to be written at the cursor."""
@@ -185,7 +190,9 @@ class Ink:
     def _run(self, style: Style, text: str) -> str:
         if not self._colour:
             style = style.without_color
-        return style.render(text, color_system=ColorSystem.STANDARD)
+        elif style.color == WARNING_COLOUR and not self._has_256_colours:
+            style += Style(color="magenta")
+        return style.render(text, color_system=ColorSystem.EIGHT_BIT)
 
 
 def plain_text(row: Row) -> str:

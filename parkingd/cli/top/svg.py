@@ -13,7 +13,16 @@ from html import escape
 from itertools import groupby
 from typing import Final, NamedTuple
 
-from parkingd.cli.top.ink import PALETTE, UNICODE, Attributes, Cell, Row, attributes_of, width_of
+from parkingd.cli.top.ink import (
+    PALETTE,
+    UNICODE,
+    WARNING_COLOUR,
+    Attributes,
+    Cell,
+    Row,
+    attributes_of,
+    width_of,
+)
 
 CELL_WIDTH: Final = 8.4
 CELL_HEIGHT: Final = 19
@@ -26,7 +35,7 @@ FOREGROUND: Final = "#d5dbe2"
 _COLOURS: Final = {
     "cyan": "#56c8d8",
     "green": "#5fd08a",
-    "yellow": "#e6c14c",
+    WARNING_COLOUR.name: "#e8963a",
     "red": "#ff7b72",
     "blue": "#79b8ff",
     "magenta": "#d2a8ff",

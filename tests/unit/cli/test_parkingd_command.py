@@ -374,11 +374,11 @@ def test_a_log_line_is_text_on_a_terminal_with_colour_unless_unwanted(
     monkeypatch: pytest.MonkeyPatch,
 ):
     monkeypatch.delenv("NO_COLOR", raising=False)
-    monkeypatch.setenv("TERM", "xterm")
+    monkeypatch.setenv("TERM", "xterm-256color")
     stream = Terminal()
     configure_logging("info", None, stream)
     logging.getLogger("parkingd").warning("mdns_off", extra={"values": {"reason": "no device"}})
-    assert "\x1b[33mWARNING\x1b[0m mdns_off" in stream.getvalue()
+    assert "\x1b[38;5;130mWARNING\x1b[0m mdns_off" in stream.getvalue()
     assert stream.getvalue().endswith('reason="no device"\n')
     monkeypatch.setenv("NO_COLOR", "1")
     stream = Terminal()
