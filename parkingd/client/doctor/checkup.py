@@ -162,7 +162,8 @@ def _members(readings: Readings) -> Results:
         missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name, cause=cause))
         if state == "left":
             remedy = (
-                f"Start parkingd on {name}. If it will not return, see docs/operate/machines.md."
+                f"Start parkingd on {name}. If it will not return, run "
+                f"`parkingd-ctl members forget {name}` (docs/operate/machines.md)."
             )
             yield WARNING, "member_stopped", f"{name} was stopped", remedy
         elif state != "alive":  # The node itself warns later, and an older version never.

@@ -80,6 +80,8 @@ def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
     members = [("gary", "alive"), ("joe", "left")]
     items = [{"name": name, "state": state, "version": ""} for name, state in members]
     assert found("members", members={"items": items}) == [("warning", "member_stopped")]
+    findings = examine({"status": STATUS, "members": {"items": items}})["items"]
+    assert any("`parkingd-ctl members forget joe`" in it["remedy"] for it in findings)
     devices = {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]}
     cameras = found("cameras", cameras={"items": []}, devices=devices)
     assert cameras == [("warning", "camera_unserved")]
