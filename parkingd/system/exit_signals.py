@@ -13,15 +13,28 @@ import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from types import FrameType
-from typing import Final, NoReturn
+from typing import Final
 
-EXIT_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+TERMINATION_SIGNALS: Final = (signal.SIGTERM, signal.SIGHUP)
+EXIT_SIGNALS: Final = (signal.SIGINT, *TERMINATION_SIGNALS)
 
 
-def exit_on_termination() -> None:
-    """Make SIGTERM and SIGHUP raise SystemExit, as SIGINT raises KeyboardInterrupt."""
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, _exit)
+@contextmanager
+def exit_on_termination() -> Iterator[None]:
+    """Make SIGTERM and SIGHUP raise SystemExit in the block, as SIGINT raises KeyboardInterrupt.
+
+    The previous handlers return afterwards, unless the block has installed its own. Blocks may
+    overlap and end in any order. A block outside the main thread has no effect.
+    """
+    handler = _ExitHandler()
+    try:
+        for number in handler.previous:
+            signal.signal(number, handler)
+        yield
+    finally:
+        handler.has_ended = True
+        for number in _replaceable(TERMINATION_SIGNALS):
+            _remove_ended_handlers(number)
 
 
 @contextmanager
@@ -32,11 +45,10 @@ def exit_signals_deferred() -> Iterator[Sequence[int]]:
     handlers only in the main thread.
     """
     pending: list[int] = []
-    is_main = threading.current_thread() is threading.main_thread()
     handlers = {
         number: signal.signal(number, lambda received, _: pending.append(received))
-        for number in EXIT_SIGNALS
-        if is_main and signal.getsignal(number) not in (signal.SIG_IGN, None)
+        for number in _replaceable(EXIT_SIGNALS)
+        if signal.getsignal(number) is not signal.SIG_IGN
     }
     try:
         yield pending
@@ -47,5 +59,32 @@ def exit_signals_deferred() -> Iterator[Sequence[int]]:
             signal.raise_signal(received)
 
 
-def _exit(number: int, frame: FrameType | None) -> NoReturn:
-    raise SystemExit(128 + number)
+class _ExitHandler:
+    """The signal handler of one `exit_on_termination` block, and the handlers that it replaces."""
+
+    def __init__(self) -> None:
+        self.previous = {
+            number: signal.getsignal(number) for number in _replaceable(TERMINATION_SIGNALS)
+        }
+        self.has_ended = False
+
+    def __call__(self, number: int, frame: FrameType | None) -> None:
+        if not self.has_ended:
+            raise SystemExit(128 + number)
+        # The block has ended in another thread, which could not remove this handler.
+        signal.signal(number, self.previous[number])
+        signal.raise_signal(number)
+
+
+def _remove_ended_handlers(number: int) -> None:
+    """Uninstall handlers, the newest first, until one is the caller's or has an open block."""
+    while isinstance(handler := signal.getsignal(number), _ExitHandler) and handler.has_ended:
+        signal.signal(number, handler.previous[number])
+
+
+def _replaceable(numbers: Sequence[int]) -> list[int]:
+    """The signals whose handlers this thread can replace and restore. Only the main thread can set
+    a handler, and Python cannot restore one that C code has installed."""
+    if threading.current_thread() is not threading.main_thread():
+        return []
+    return [number for number in numbers if signal.getsignal(number) is not None]

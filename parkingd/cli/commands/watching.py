@@ -68,9 +68,9 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
 
     hook.set_socket(session.socket)
     journal.watches_output = False
-    exit_on_termination()
     try:
-        status = _follow(session, journal, after, session.args.count, run, emit_gaps=False)
+        with exit_on_termination():
+            status = _follow(session, journal, after, session.args.count, run, emit_gaps=False)
     finally:
         if hook.failures:
             session.note("hook_failures", f"{hook.failures} of {hook.runs} runs failed")

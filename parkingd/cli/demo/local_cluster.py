@@ -3,7 +3,7 @@
 Each daemon gets a HOME and a runtime directory inside one temporary folder, and none of the user's
 settings, so its cookie, data and sockets are isolated from the user's own daemons. Leaving the
 `with` block kills the remaining daemons and removes the folder, also after an exception, Ctrl-C or
-SIGTERM.
+SIGTERM, and restores the signal handlers. A block outside the main thread cannot handle signals.
 
 The demo and the examples use this module. A program that only talks to a daemon needs just
 `parkingd.connect`.
@@ -19,7 +19,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from types import TracebackType
 from typing import Final
@@ -72,13 +72,30 @@ class LocalCluster:
             raise Unexpected("parkingd is not installed for this Python: see README.md")
 
     def __enter__(self) -> LocalCluster:
-        exit_on_termination()
-        # A socket's path has at most 100 bytes: the user's own temporary folder may be too deep.
-        self.folder = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/tmp"))
+        with ExitStack() as cleanup:
+            cleanup.enter_context(exit_on_termination())
+            with exit_signals_deferred():
+                # A socket's path has at most 100 bytes, so the user's TMPDIR may be too deep.
+                self.folder = Path(tempfile.mkdtemp(prefix="parkingd-", dir="/tmp"))
+                cleanup.callback(self._remove_daemons_and_folder)
+            self.environment = self._make_environment()
+            self._cleanup = cleanup.pop_all()
+        return self
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        self._cleanup.close()
+
+    def _make_environment(self) -> dict[str, str]:
+        """Create the daemons' directories, and return the variables that isolate the daemons."""
         home, runtime = self.folder / "home", self.folder / "run"
         home.mkdir()
         runtime.mkdir(mode=0o700)
-        self.environment = {
+        return {
             variable: value
             for variable, value in os.environ.items()
             if not variable.startswith(("PARKINGD_", "XDG_"))
@@ -89,14 +106,8 @@ class LocalCluster:
             # The same directory, set explicitly so that parkingd-ctl searches no other.
             "PARKINGD_RUNTIME_DIR": str(runtime / "parkingd"),
         }
-        return self
 
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    def _remove_daemons_and_folder(self) -> None:
         with exit_signals_deferred():
             for process in self.processes.values():
                 process.kill()

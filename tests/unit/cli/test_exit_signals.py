@@ -1,6 +1,7 @@
-"""A command that has child processes ends on SIGTERM, wherever the signal arrives.
+"""A command that has child processes ends on SIGTERM, wherever the signal arrives, and a
+`LocalCluster` restores the handlers of its caller.
 
-The tests send the signal at each call and each return inside `subprocess`, one point per run.
+The first tests send the signal at each call and return inside `subprocess`, one point per run.
 """
 
 import gc
@@ -9,6 +10,10 @@ import signal
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from itertools import permutations
+from pathlib import Path
+from shutil import rmtree
+from unittest.mock import Mock
 
 import pytest
 
@@ -73,10 +78,10 @@ def signal_at_a_new_point(action, tried):
 
 
 def test_a_signal_at_any_point_of_a_hook_ends_the_watch_and_is_no_failure(children):
-    exit_on_termination()
     hook, tried = Hook(["true"], 60.0, os.environ, lambda *_: None), set()
-    while signal_at_a_new_point(lambda: hook.run({"seq": 1}), tried):
-        assert_reaped(children)
+    with exit_on_termination():
+        while signal_at_a_new_point(lambda: hook.run({"seq": 1}), tried):
+            assert_reaped(children)
     assert {("_wait", "c_return", "acquire"), ("__del__", "call", None)} <= tried
     assert hook.failures == 0
 
@@ -140,3 +145,102 @@ def test_a_cluster_ends_although_a_signal_has_interrupted_a_poll_of_the_script(
     process._waitpid_lock.release()
     assert process.wait() == -signal.SIGKILL
     assert not cluster.folder.exists()
+
+
+def handlers():
+    return [signal.getsignal(number) for number in EXIT_SIGNALS]
+
+
+def own_handler(number, frame):
+    raise InterruptedError
+
+
+def assert_termination_exits():
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        assert callable(signal.getsignal(number))  # The default action would end pytest.
+        with pytest.raises(SystemExit) as exited:
+            signal.raise_signal(number)
+        assert exited.value.code == 128 + number
+
+
+@pytest.mark.parametrize("handler", [signal.SIG_DFL, signal.SIG_IGN, own_handler])
+def test_a_cluster_handles_termination_only_inside_its_block(handler):
+    signal.signal(signal.SIGTERM, handler)
+    before = handlers()
+    with LocalCluster():
+        assert_termination_exits()
+    assert handlers() == before
+
+
+@pytest.mark.parametrize("order", list(permutations(range(3))), ids=str)
+def test_the_last_of_overlapping_clusters_restores_the_handlers(order):
+    before = handlers()
+    clusters = [LocalCluster().__enter__() for _ in order]
+    for index in order:
+        assert_termination_exits()
+        clusters[index].__exit__(None, None, None)
+    assert handlers() == before
+
+
+def test_a_handler_that_the_caller_installs_inside_the_block_stays():
+    hangup = signal.getsignal(signal.SIGHUP)
+    with LocalCluster():
+        signal.signal(signal.SIGTERM, own_handler)
+        with LocalCluster():
+            assert_termination_exits()
+        assert signal.getsignal(signal.SIGTERM) is own_handler
+    assert signal.getsignal(signal.SIGTERM) is own_handler
+    assert signal.getsignal(signal.SIGHUP) is hangup
+
+
+def test_a_handler_that_was_not_installed_from_python_is_not_replaced(monkeypatch):
+    before = handlers()
+    with monkeypatch.context() as patch:
+        patch.setattr(signal, "getsignal", lambda _: None)
+        with LocalCluster():
+            patch.undo()
+            assert handlers() == before
+
+
+def test_a_cluster_works_outside_the_main_thread(idle_daemons, children):
+    def run_cluster():
+        with LocalCluster() as cluster:
+            cluster.start(["gary"])
+        return cluster.folder
+
+    before = handlers()
+    with ThreadPoolExecutor(1) as thread:
+        assert not thread.submit(run_cluster).result().exists()
+    assert_reaped(children)
+    assert handlers() == before
+
+
+def test_a_signal_reaches_the_callers_handler_after_another_thread_has_ended_the_cluster():
+    signal.signal(signal.SIGTERM, own_handler)
+    cluster = LocalCluster().__enter__()
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(cluster.__exit__, None, None, None).result()
+    with pytest.raises(InterruptedError):
+        signal.raise_signal(signal.SIGTERM)
+
+
+def test_a_signal_during_the_cleanup_ends_the_script_and_restores_the_handlers(monkeypatch):
+    def remove(folder, **options):
+        signal.raise_signal(signal.SIGTERM)
+        rmtree(folder, **options)
+
+    monkeypatch.setattr(local_cluster.shutil, "rmtree", remove)
+    before = handlers()
+    with pytest.raises(SystemExit), LocalCluster() as cluster:
+        pass
+    assert not cluster.folder.exists()
+    assert handlers() == before
+
+
+def test_a_cluster_that_cannot_fill_its_folder_leaves_nothing(monkeypatch):
+    monkeypatch.setattr(Path, "mkdir", Mock(side_effect=OSError("the disk is full")))
+    before, cluster = handlers(), LocalCluster()
+    with pytest.raises(OSError, match="the disk is full"):
+        cluster.__enter__()
+    assert not cluster.folder.exists()
+    assert handlers() == before
