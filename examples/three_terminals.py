@@ -3,7 +3,8 @@
 
 Starts three daemons, `parkingd --name larry`, `gary` and `harry`, with no other flag, and runs the
 `parkingd-ctl` commands that a new user would try. Prints each command and its real output, checks
-the output, and cleans up. If a check fails, it exits with status 1 and the reason.
+the output, and cleans up. If a check fails, it exits with status 1 and the reason. The daemons
+have a temporary folder, and mDNS is off, so they disturb no other node.
 
     python examples/three_terminals.py
     python examples/three_terminals.py --keep     # leave them running, to look around

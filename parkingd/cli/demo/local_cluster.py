@@ -1,9 +1,12 @@
 """A temporary cluster of local daemons that never outlive the script that started them.
 
 Each daemon gets a HOME and a runtime directory inside one temporary folder, and none of the user's
-settings, so its cookie, data and sockets are isolated from the user's own daemons. Leaving the
-`with` block kills the remaining daemons and removes the folder, also after an exception, Ctrl-C or
-SIGTERM, and restores the signal handlers. A block outside the main thread cannot handle signals.
+settings, so its cookie, data and sockets are isolated from the user's own daemons. The daemons
+find each other through the runtime directory, and announce nothing on the network.
+
+Leaving the `with` block kills the remaining daemons, removes the folder and restores the signal
+handlers, also after an exception, Ctrl-C or SIGTERM. A block outside the main thread cannot handle
+signals.
 
 The demo and the examples use this module. A program that only talks to a daemon needs just
 `parkingd.connect`.
@@ -58,7 +61,11 @@ def run_script(main: Callable[[], int]) -> int:
 
 
 class LocalCluster:
-    """The processes of one cluster, by name."""
+    """The processes of one cluster, by name.
+
+    Inside the block, ``environment`` holds the variables for the next start of a daemon. Set its
+    ``PARKINGD_MDNS`` to ``"1"`` to announce the daemons on the network.
+    """
 
     def __init__(self, flags: Sequence[str] = ()) -> None:
         """``flags`` go to every daemon."""
@@ -105,6 +112,8 @@ class LocalCluster:
             "XDG_RUNTIME_DIR": str(runtime),
             # The same directory, set explicitly so that parkingd-ctl searches no other.
             "PARKINGD_RUNTIME_DIR": str(runtime / "parkingd"),
+            # Other nodes on the network would remember a killed daemon's announcement.
+            "PARKINGD_MDNS": "0",
         }
 
     def _remove_daemons_and_folder(self) -> None:
@@ -122,7 +131,8 @@ class LocalCluster:
         return shutil.which(command, path=self._search_path)
 
     def socket(self, name: str) -> Path:
-        """Where the daemon of this name listens for requests."""
+        """Where the daemon of this name listens for requests. To reach it, call
+        ``parkingd.connect(control=f"ipc://{cluster.socket(name)}")``."""
         return Path(self.environment["PARKINGD_RUNTIME_DIR"], "default", f"{name}.ctl")
 
     def log(self, name: str) -> Path:
