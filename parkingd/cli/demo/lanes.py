@@ -12,7 +12,7 @@ import secrets
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor, as_completed
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from random import Random
 from typing import Any, Final
 
@@ -77,8 +77,9 @@ class Lanes(LaneComputers):
         self.pulses = self.pulses_without_one = 0
         self._found_dead_s: dict[str, float] = {}
         self._frozen: frozenset[str] = frozenset()
-        self._office_ports = {name: free_port() for name in NAMES}
-        self._ports = {name: free_port() for name in NAMES}
+        self._reservations = ExitStack()
+        self._office_ports = {name: free_port(reservations=self._reservations) for name in NAMES}
+        self._ports = {name: free_port(reservations=self._reservations) for name in NAMES}
         self._posts = ThreadPoolExecutor(POSTS_MAX)
         self._token = secrets.token_hex(16)
         self._token_file = cluster.folder / "tokens"
@@ -136,8 +137,9 @@ class Lanes(LaneComputers):
         return [name for name in NAMES if name not in self._existing]
 
     def close(self) -> None:
-        """Close the connections; the daemons keep running."""
+        """Close the connections and release the ports; the daemons keep running."""
         self._posts.shutdown(wait=False, cancel_futures=True)
+        self._reservations.close()
         super().close()
 
     def apply_devices(self) -> None:
