@@ -72,6 +72,8 @@ class LocalCluster:
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.own_flags: dict[str, Sequence[str]] = {}
         """Further flags for the next start of a daemon, by its name."""
+        self._replaced: list[subprocess.Popen[bytes]] = []
+        """The processes whose names were started again. They may still run."""
         self._flags = tuple(flags)
         scripts = Path(sys.executable).parent
         self._search_path = f"{scripts}{os.pathsep}{os.environ.get('PATH', os.defpath)}"
@@ -118,9 +120,10 @@ class LocalCluster:
 
     def _remove_daemons_and_folder(self) -> None:
         with exit_signals_deferred():
-            for process in self.processes.values():
+            processes = [*self._replaced, *self.processes.values()]
+            for process in processes:
                 process.kill()
-            for process in self.processes.values():
+            for process in processes:
                 # The signal may have interrupted a `poll`; `wait` then never sees the exit.
                 with suppress(subprocess.TimeoutExpired):
                     process.wait(STOP_S_MAX)
@@ -146,6 +149,8 @@ class LocalCluster:
         assert command is not None
         for name in names:
             with exit_signals_deferred(), self.log(name).open("ab") as log:
+                if name in self.processes:
+                    self._replaced.append(self.processes[name])
                 self.processes[name] = subprocess.Popen(
                     [command, "--name", name, *self._flags, *self.own_flags.get(name, ())],
                     env=self.environment,
