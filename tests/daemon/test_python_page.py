@@ -33,6 +33,7 @@ def test_the_documented_examples_work_and_a_restart_loses_no_call(
     said: list[str] = []
     runner.run(page, out=said.append)
     assert runner.failures == 0, "".join(said)
+    assert "TEST1" not in gary.plates()  # That car belongs to the page's `LocalCluster`.
 
     with parkingd.connect("gary", timeout=TIMEOUT_S) as lot, ThreadPoolExecutor(4) as lanes:
         calls = [lanes.submit(lot.track, f"AGAIN {n}", 1) for n in range(200)]
