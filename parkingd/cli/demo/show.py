@@ -1,9 +1,9 @@
 """``demo``: an accelerated day at a car park on the dashboard, with daemons killed along the way.
 
-It starts three daemons, imports the previous day, and replays the cars of a real day (`data/`) a
-few hundred times faster than real time. Periodically one daemon is killed and later restarted,
-until the visitor causes `faults` with the keys. The dashboard shows the cluster, with the barriers
-of `lanes` below it. Everything is cleaned up, however the demo ends.
+It starts three daemons, imports a previous day, and replays a real car park's occupancy (`data/`)
+with invented plates, a few hundred times faster than real time. Periodically one daemon is killed
+and later restarted, until the visitor causes `faults` with the keys. The dashboard shows the
+cluster, with the barriers of `lanes` below it. Everything is cleaned up, however the demo ends.
 
 Without a terminal that can move its cursor, the demo prints what happens and ends with one frame.
 """
@@ -114,7 +114,7 @@ class Dashboard:
     def announce(self, text: str) -> None:
         """Print a line of commentary if there is no live dashboard."""
         if not self.is_shown:
-            print(f"# {text}", flush=True)
+            _say(text)
 
 
 class Show:
@@ -277,6 +277,10 @@ def run_demo(session: Session) -> int:
     return run_script(lambda: _play(session))
 
 
+def _say(text: str) -> None:
+    print(f"# {text}", flush=True)
+
+
 def _play(session: Session) -> int:
     """Start the daemons, replay the day, and return the exit status. Raises Unexpected."""
     args = session.args
@@ -284,22 +288,29 @@ def _play(session: Session) -> int:
     readings = read_day(DATA / park.file, park.spaces)
     steps = list(steps_of(readings, args.seed, GATES - 1))
     yesterday = list(steps_of(readings, args.seed + 1, GATES - 1))
-    print(f"# {park.title}, {args.speed:g} times as fast", flush=True)
+    _say(f"{park.title}, {args.speed:g} times as fast")
+    _say("the occupancy is real; the plates and the single cars are invented")
     with LocalCluster(flags_of(park.spaces)) as cluster, ExitStack() as cleanup:
         lanes = cleanup.enter_context(closing(Lanes(cluster)))
         cleanup.enter_context(lanes.relay)
+        _say(f"starting the nodes {', '.join(NAMES)}, and waiting until they have met")
         lanes.start(*NAMES)
+        _say("importing an invented yesterday, and the cars of this morning")
         zone = {"time_zone": morning_zone(wall_ms()), "reason": "the demo begins in the morning"}
         lanes.call(SHOWN, "set_time_zone", zone)
         lanes.import_past(past_of(yesterday, steps), wall_ms())
+        _say("connecting the simulated cameras and barriers")
         lanes.apply_devices()
         faults = Faults(lanes)
         dashboard = Dashboard(cluster, faults.apply)
         show = Show(lanes, dashboard, args.kill_every, lambda: not faults.is_used)
         show.open(opening_of(steps))
+        _say("opening the office")
         office = cleanup.enter_context(closing(DemoOffice(cluster, lanes, dashboard.announce)))
+        _say("issuing the season tickets")
         office.issue_tickets(car.plate for step in steps for car in step.movements)
-        print(f"# the office: {office.proxy.link}\n# {office.task}", flush=True)
+        _say(f"the office: {office.proxy.link}")
+        _say(office.task)
 
         def play() -> None:
             show.run(arrivals_of(steps), args.speed, args.seconds)
@@ -313,5 +324,6 @@ def _play(session: Session) -> int:
             return [faults.picture(), *lanes.picture(glyphs), *office.picture()]
 
         dashboard.run(session, play, Footer(picture, faults.keys))
-        print(f"# {lanes.summary()}\n# {show.summary()}", flush=True)
+        _say(lanes.summary())
+        _say(show.summary())
     return 0

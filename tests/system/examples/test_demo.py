@@ -134,6 +134,32 @@ def test_the_demo_shows_daemons_being_killed_and_cleans_up_after_ctrl_c() -> Non
         window.close()
 
 
+def test_the_demo_names_each_step_of_its_start_before_it_takes_it(
+    monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    said_before: dict[str, str] = {}
+
+    def record_output_before(owner: type, method: str) -> None:
+        step = getattr(owner, method)
+
+        def recorded(*args: Any) -> Any:
+            said_before[method] = capfd.readouterr().out
+            return step(*args)
+
+        monkeypatch.setattr(owner, method, recorded)
+
+    for method in ("start", "import_past", "apply_devices"):
+        record_output_before(Lanes, method)
+    record_output_before(DemoOffice, "__init__")
+    record_output_before(DemoOffice, "issue_tickets")
+    assert main(["demo", "--seconds", "1"]) == 0
+    assert "the plates and the single cars are invented\n# starting " in said_before["start"]
+    assert said_before["import_past"].startswith("# importing ")
+    assert said_before["apply_devices"].startswith("# connecting ")
+    assert said_before["__init__"].startswith("# opening the office")
+    assert said_before["issue_tickets"].startswith("# issuing ")
+
+
 def test_barriers_open_while_a_node_is_dead() -> None:
     with LocalCluster(flags_of(10)) as cluster:
         lanes = Lanes(cluster)
@@ -335,7 +361,7 @@ def test_the_past_peaks_by_day_and_leads_to_the_cars_of_the_morning(hour: int) -
 
 
 @pytest.mark.parametrize("day", DAYS)
-def test_the_demo_uses_the_cars_of_the_day(day: str) -> None:
+def test_the_demo_follows_the_occupancy_of_the_day(day: str) -> None:
     park = DAYS[day]
     steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
     opening, arrivals = opening_of(steps), list(arrivals_of(steps))
