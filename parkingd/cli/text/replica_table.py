@@ -21,7 +21,7 @@ def replica_lines(document: Document) -> Iterator[str]:
 
 
 def _lines(replicas: ReplicaList) -> Iterator[str]:
-    yield words.headline(replicas)
+    yield words.headline(replicas, 80)
     yield ""
     origins = [words.origin_title(origin) for origin in replicas.origins]
     rows = [[words.CORNER, *origins, "STATE", "AS OF", "CHECKSUM"]]

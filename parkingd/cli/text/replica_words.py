@@ -25,8 +25,8 @@ CUT_OFF: Final = "cut off"
 """The dashboard's state for a member that responds on its own socket, but not to the watched
 node."""
 
-HEADLINE_WIDTH: Final = 65
-"""The room in the panel's title at 80 columns. A longer headline only counts the nodes."""
+_URGENCY: Final = ("isolated", "dead", "suspect", CUT_OFF, "", "left")
+"""The values of `absence`, the most urgent first."""
 
 NAMED_MAX: Final = 2
 """A headline names up to this many nodes, and counts them if there are more."""
@@ -59,19 +59,20 @@ def is_last_known(row: Replica) -> bool:
     return is_silent or row.age_s is None or row.age_s > LAST_KNOWN_S
 
 
-def headline(replicas: ReplicaList, isolated: Collection[str] = ()) -> str:
-    """``all 3 equal``, or what keeps the replicas from being equal. ``isolated``: the nodes that
-    `isolate` is known to cut off."""
-    groups: dict[str, list[Replica]] = {}
-    for row in sorted(replicas, key=lambda row: not _absence(row, isolated)):
+def headline(replicas: ReplicaList, width: int, isolated: Collection[str] = ()) -> str:
+    """``all 3 equal``, or what keeps the replicas from being equal, the most urgent first. A
+    headline that would be longer than ``width`` leaves out the numbers of missing events.
+    ``isolated``: the nodes that `isolate` is known to cut off."""
+    by_predicate: dict[str, list[Replica]] = {}
+    by_trouble: dict[str, list[str]] = {}
+    for row in sorted(replicas, key=lambda row: urgency(row, isolated)):
         if predicate := _predicate(row, isolated):
-            groups.setdefault(predicate, []).append(row)
-    text = "; ".join(_sentence(rows, isolated) for rows in groups.values())
+            by_predicate.setdefault(predicate, []).append(row)
+            by_trouble.setdefault(_trouble(row, isolated), []).append(row.name)
+    text = "; ".join(_sentence(rows, isolated) for rows in by_predicate.values())
     text = _LACKING.sub(lambda found: _counted(int(found[0]), "event"), text, count=1)
-    if len(groups) > 1 and len(text) > HEADLINE_WIDTH:
-        states = Counter(_trouble(row, isolated) for rows in groups.values() for row in rows)
-        counts = ", ".join(f"{count} {state}" for state, count in states.items())
-        return f"of {len(replicas)} nodes, {counts}"
+    if len(text) > width:
+        return "; ".join(nodes_are(names, trouble) for trouble, names in by_trouble.items())
     if text:
         return text
     if len(replicas) == 1:
@@ -82,7 +83,32 @@ def headline(replicas: ReplicaList, isolated: Collection[str] = ()) -> str:
     return f"all {len(replicas)} have every event"
 
 
-def _absence(row: Replica, isolated: Collection[str] = ()) -> str:
+def more(hidden: Sequence[Replica], shown: Sequence[Replica], isolated: Collection[str]) -> str:
+    """The line for the rows that do not fit: ``+4 more, equal to gary``, or ``+4 more: 1 dead, 3
+    behind``."""
+
+    def is_comparable(row: Replica) -> bool:
+        return row.root is not None and not is_last_known(row) and not absence(row, isolated)
+
+    def state(row: Replica) -> str:
+        twins = [it for it in shown if it.root == row.root and is_comparable(it)]
+        if twins and is_comparable(row):
+            return f"equal to {twins[0].name}"
+        return _trouble(row, isolated)
+
+    states = Counter(map(state, hidden))
+    if len(states) == 1:
+        return f"+{len(hidden)} more, {next(iter(states))}"
+    return f"+{len(hidden)} more: {', '.join(f'{count} {it}' for it, count in states.items())}"
+
+
+def urgency(row: Replica, isolated: Collection[str]) -> int:
+    """A sort key that puts absent nodes first, and stopped nodes last."""
+    reason = absence(row, isolated)
+    return _URGENCY.index(reason) if reason in _URGENCY else 0
+
+
+def absence(row: Replica, isolated: Collection[str] = ()) -> str:
     """Why the node does not take part in replication; empty if it does."""
     if row.name in isolated:
         return "isolated"
@@ -93,7 +119,7 @@ def _absence(row: Replica, isolated: Collection[str] = ()) -> str:
 
 def _trouble(row: Replica, isolated: Collection[str]) -> str:
     state = "different" if row.state == ReplicaState.DIFFERS else row.state
-    return _absence(row, isolated) or state
+    return absence(row, isolated) or state
 
 
 def _sentence(rows: Sequence[Replica], isolated: Collection[str]) -> str:
@@ -115,13 +141,13 @@ def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = Fal
     """What is wrong with this replica; empty if nothing is."""
     be, have, lack = ("are", "have", "lack") if is_plural else ("is", "has", "lacks")
     clauses = []
-    if absence := _absence(row, isolated):
-        clauses.append(f"{have if absence == 'left' else be} {absence}")
+    if reason := absence(row, isolated):
+        clauses.append(f"{have if reason == 'left' else be} {reason}")
     if row.state == ReplicaState.BEHIND:
         clauses.append(f"{lack} {'at most ' if is_last_known(row) else ''}{row.lacks}")
     elif row.state == ReplicaState.DIFFERS:
         clauses.append(f"{have} the same events but other data")
-    elif row.state != ReplicaState.CURRENT and not absence:
+    elif row.state != ReplicaState.CURRENT and not reason:
         clauses.append(f"{have} not reported")
     return " and ".join(clauses)
 
@@ -130,7 +156,7 @@ def state_of(row: Replica) -> str:
     """The state of one replica, in a word or two. A node that does not respond is never shown as
     current, and has no exact number of missing events: it may have more than it last reported."""
     if is_last_known(row) and row.state in (ReplicaState.CURRENT, ReplicaState.BEHIND):
-        return _absence(row) or row.state
+        return absence(row) or row.state
     return f"lacks {row.lacks}" if row.state == ReplicaState.BEHIND else row.state
 
 

@@ -300,20 +300,33 @@ def _panel(
     """The title, the column headings if any, and the rows that fit."""
     total = drawing.rows.total
     room = max(0, size.height - _heading_height(drawing))
-    visible = max(room - len(drawing.foot), min(room, TRIO_ROWS))
-    extents[panel] = Extent(drawing.first, total, visible, drawing.start)
+    visible = _visible_rows(drawing, room)
+    extents[panel] = Extent(drawing.first, total, visible)
     last = max(0, total - visible)
     top = min(max(ui.tops.get(panel, drawing.first + drawing.start) - drawing.first, 0), last)
     shown = drawing.rows.lines(top, top + visible)
+    more = [drawing.more(top, top + visible)] if drawing.more and visible < min(total, room) else []
     summary = [drawing.summary] if drawing.summary else []
-    if total > visible and (panel is not Panel.EVENTS or not ui.follows):
+    needs_range = not ui.follows if panel is Panel.EVENTS else top > 0 or not more
+    if total > visible and needs_range:
         summary.append(f"{top + 1}-{top + len(shown)} of {total}")
     head = [drawing.head] if drawing.head is not None else []
     title = _title(panel, ", ".join(summary), ui, size.width)
     if drawing.seen_by:
         named = _title(panel, ", ".join([*summary, f"seen by {drawing.seen_by}"]), ui, size.width)
         title = title if named.plain.endswith(ui.glyphs.ellipsis) else named
-    return _filled([title, *head, *shown, *drawing.foot, *drawing.extra], size, ui.glyphs)
+    return _filled([title, *head, *shown, *more, *drawing.foot, *drawing.extra], size, ui.glyphs)
+
+
+def _visible_rows(drawing: Drawing, room: int) -> int:
+    """The number of rows that are shown in ``room`` lines. The line about further rows takes the
+    place of a row, and is not spent on a single one."""
+    total, least = drawing.rows.total, min(room, TRIO_ROWS)
+    visible = max(room - len(drawing.foot), least)
+    if drawing.more is None or total <= visible:
+        return visible
+    visible = max(visible - 1, least)
+    return total if total == visible + 1 <= room else visible
 
 
 def _title(panel: Panel, summary: str, ui: Ui, width: int) -> Line:

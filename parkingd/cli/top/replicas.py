@@ -10,6 +10,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.cli.text import replica_words as words
+from parkingd.cli.text.replica_ranking import ranked
 from parkingd.cli.top.ink import Line, Part, line, width_of
 from parkingd.cli.top.model import UNKNOWN, Model, Moment
 from parkingd.cli.top.panels import Drawing, do_checksums_differ, fixed, matches, path_style
@@ -18,6 +19,9 @@ from parkingd.cli.top.vectors import vectors
 from parkingd.client.answers import ReplicaList
 
 GROUP_WIDTH: Final = 10
+
+TITLE_FIXED_WIDTH: Final = 15
+"""The width of the panel's title without its headline."""
 
 BRIEF_FROM_WIDTH: Final = 80
 """From this width the log and the tombstones share a line, unless the panel has the focus."""
@@ -34,12 +38,14 @@ DELIVERIES_MAX: Final = 50
 
 
 def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
-    """A row for each node."""
+    """A row for each node, the most important first."""
     answer = model.replicas
     if model.lost is not None or model.is_stale(now, ui.interval_s):
         return _last_known(model, ui, width)
     if answer is None or not answer.items:
         return _groups_of_checksums(model, ui)
+    isolated = model.isolations()
+    answer = replace(answer, items=tuple(ranked(answer, isolated)))
     table = vectors(answer, model.cars, width, ui.glyphs)
     wanted = ui.filter_of(Panel.REPLICAS)
     chosen = [
@@ -47,14 +53,19 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         for row, drawn in zip(answer, table.rows, strict=True)
         if matches(wanted, (row.name, row.member_state, words.state_of(row), row.root))
     ]
+
+    def more(start: int, stop: int) -> Line:
+        rows = [row for row, _ in chosen]
+        return line("  ", words.more(rows[:start] + rows[stop:], rows[start:stop], isolated))
+
     foot = [_received(answer), *_kept(answer, width, is_brief=ui.focus is not Panel.REPLICAS)]
     if table.legend:
         foot.append(line((table.legend, "dim")))
     return Drawing(
-        words.headline(answer, model.isolations()),
+        words.headline(answer, width - TITLE_FIXED_WIDTH, isolated),
         table.head,
         fixed([drawn for _, drawn in chosen]),
-        start=next((at for at, (row, _) in enumerate(chosen) if not words.is_well(row)), 0),
+        more=more,
         foot=foot,
         extra=[*_traffic(model), *_deliveries(answer)] if ui.focus is Panel.REPLICAS else (),
     )
@@ -64,7 +75,7 @@ def _last_known(model: Model, ui: Ui, width: int) -> Drawing:
     """The vectors of the last answer, without states, while the watched node does not respond."""
     if not model.replicas:
         return Drawing(UNKNOWN, None, fixed([]))
-    rows = (replace(row, state=UNKNOWN, age_s=None, missing={}) for row in model.replicas)
+    rows = (replace(row, state=UNKNOWN, age_s=None, missing={}) for row in ranked(model.replicas))
     table = vectors(replace(model.replicas, items=tuple(rows)), {}, width, ui.glyphs)
     return Drawing(f"as last seen by {model.node}", table.head, fixed(table.rows))
 

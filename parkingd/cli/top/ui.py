@@ -44,8 +44,6 @@ class Extent(NamedTuple):
     first: int = 0
     rows: int = 0
     visible: int = 0
-    start: int = 0
-    """The row that is at the top until the user scrolls."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,7 +164,7 @@ def _scroll(ui: Ui, key: str, extent: Extent) -> Ui:
         return ui
     last = extent.first + max(0, extent.rows - extent.visible)
     is_events = ui.focus is Panel.EVENTS
-    top = ui.tops.get(ui.focus, last if is_events else min(extent.first + extent.start, last))
+    top = ui.tops.get(ui.focus, last if is_events else extent.first)
     top = min(max(top + step, extent.first), last)
     if is_events and top == last:
         return replace(ui, tops=_without(ui.tops, ui.focus))

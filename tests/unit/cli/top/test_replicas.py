@@ -65,9 +65,9 @@ def test_the_default_view_at_80x24_shows_a_partition() -> None:
     assert "larry is dead and lacks at most 3 events" in lines[first]
     assert lines[first + 1 : first + 7] == [
         "EVENTS AT FROM gary FROM harry FROM larry STATE AS OF CHECKSUM",
+        "larry 18 of 20 19 of 20 20 dead 14s ago abababab",
         "* gary 20 20 20 current now abababab",
         "harry 20 20 20 current now abababab",
-        "larry 18 of 20 19 of 20 20 dead 14s ago abababab",
         "gary received 40 by push, 2 by gap repair, 3 by anti-entropy",
         "gary keeps 3 events to resend, 45000 tombstones; larry has yet to confirm",
     ]
@@ -134,11 +134,6 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
     assert "do not fit" not in shown
 
 
-def test_the_default_view_of_ten_nodes_shows_the_one_that_is_behind() -> None:
-    model = showing(answer(TEN, **{TEN[7]: cut_off({TEN[0]: 5})}))
-    assert re.search(r"8 parkingd-7 .* dead", text(model))
-
-
 def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
     names = [f"node-{number:02}" for number in range(30)]
     model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
@@ -149,7 +144,7 @@ def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> Non
 
 def test_many_nodes_in_trouble_are_counted() -> None:
     changes = {name: cut_off({TEN[0]: 1}) for name in TEN[1:4]} | {TEN[5]: ROWS[3]}
-    assert "of 10 nodes, 3 dead, 1 different" in text(showing(answer(TEN, **changes)))
+    assert "3 nodes are dead; parkingd-5 is different" in text(showing(answer(TEN, **changes)))
 
 
 def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
@@ -201,9 +196,9 @@ def test_a_partition_looks_the_same_from_both_sides(sides: tuple[Side, ...]) -> 
     assert "larry is isolated and lacks 2 events; gary and harry lack 4" in lines[first]
     assert lines[first + 1 : first + 5] == [
         "EVENTS AT FROM gary FROM harry FROM larry STATE CARS AS OF CHECKSUM",
+        "larry 7 of 8 4 of 5 14 lacks 2 7 now 00000025",
         "gary 8 5 10 of 14 lacks 4 2 now 00000023",
         "harry 8 5 10 of 14 lacks 4 2 now 00000023",
-        "larry 7 of 8 4 of 5 14 lacks 2 7 now 00000025",
     ]
 
 
@@ -235,7 +230,7 @@ def test_three_replicas_are_shown_below_the_longest_warning_and_without_a_daemon
     model = replace(showing(PARTITION), status_concerns=(warning,))
     for each in (model, after(model, Lost(NOW, "gary stopped"))):
         shown = text(each, Size(80, height))
-        assert re.findall(r"^[* ] (\w+) +\d\d ", shown, re.MULTILINE) == TRIO
+        assert re.findall(r"^[* ] (\w+) +\d\d ", shown, re.MULTILINE) == ["larry", "gary", "harry"]
     assert "Replicas  as last seen by gary" in shown
 
 
