@@ -1,9 +1,9 @@
 """Renders documents as an aligned table, TSV or JSON.
 
-A table is for people: nothing is truncated, and colour only repeats a word. A decision becomes a
-sentence, and a gate's problems are described in a note. TSV is for programs: a header and one line
-per item, or ``field<TAB>value`` for a single object. JSON is one line with sorted keys; ``jsonl``
-has one line per item.
+A table is for people: only that of `replicas` is narrowed to the terminal, and colour only repeats
+a word. A decision becomes a sentence, and a gate's problems are described in a note. TSV is for
+programs: a header and one line per item, or ``field<TAB>value`` for a single object. JSON is one
+line with sorted keys; ``jsonl`` has one line per item.
 
 Invariant: untrusted text cannot move the cursor or break a column, because every character that is
 not printable is escaped.

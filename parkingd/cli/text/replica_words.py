@@ -36,7 +36,16 @@ NOTHING_RECEIVED: Final = "no events yet"
 CORNER: Final = "EVENTS AT"
 """The heading above the names of the nodes. It reads on into those of the origins."""
 
-_LACKING: Final = re.compile(r"(?:(?<= lacks )|(?<= lack )|(?<= at most ))\d+")
+OTHER_ORIGINS: Final = "(others)"
+ALL_ORIGINS: Final = "(all)"
+"""The origins that stand for a sum in a narrow table. They are not valid names."""
+
+_SUMS: Final = {OLD_IDS: "old ids", OTHER_ORIGINS: "others", ALL_ORIGINS: "all"}
+
+NAME_WIDTH_MAX: Final = 20
+"""A longer name loses its middle, so that a table of 80 columns has room for one origin."""
+
+_LACKING: Final = re.compile(r"(?:(?<= lacks )|(?<= lack ))\d+")
 """A number of missing events in a headline. Only the first gets its noun, to save room."""
 
 _PATHS: Final = {
@@ -93,7 +102,7 @@ def more(hidden: Sequence[Replica], shown: Sequence[Replica], isolated: Collecti
     def state(row: Replica) -> str:
         twins = [it for it in shown if it.root == row.root and is_comparable(it)]
         if twins and is_comparable(row):
-            return f"equal to {twins[0].name}"
+            return f"equal to {short_name(twins[0].name)}"
         return _trouble(row, isolated)
 
     states = Counter(map(state, hidden))
@@ -129,7 +138,9 @@ def _sentence(rows: Sequence[Replica], isolated: Collection[str]) -> str:
 
 
 def _subject(names: Sequence[str]) -> str:
-    return " and ".join(names) if len(names) <= NAMED_MAX else f"{len(names)} nodes"
+    return (
+        " and ".join(map(short_name, names)) if len(names) <= NAMED_MAX else f"{len(names)} nodes"
+    )
 
 
 def nodes_are(names: Sequence[str], state: str) -> str:
@@ -144,7 +155,7 @@ def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = Fal
     if reason := absence(row, isolated):
         clauses.append(f"{have if reason == 'left' else be} {reason}")
     if row.state == ReplicaState.BEHIND:
-        clauses.append(f"{lack} {'at most ' if is_last_known(row) else ''}{row.lacks}")
+        clauses.append(f"{lack} {missing_count(row)}")
     elif row.state == ReplicaState.DIFFERS:
         clauses.append(f"{have} the same events but other data")
     elif row.state != ReplicaState.CURRENT and not reason:
@@ -158,6 +169,19 @@ def state_of(row: Replica) -> str:
     if is_last_known(row) and row.state in (ReplicaState.CURRENT, ReplicaState.BEHIND):
         return absence(row) or row.state
     return f"lacks {row.lacks}" if row.state == ReplicaState.BEHIND else row.state
+
+
+def missing_count(row: Replica) -> str:
+    """The number of events that the node lacks: ``3``, or ``3 at most`` by an earlier report."""
+    return f"{row.lacks} at most" if is_last_known(row) else str(row.lacks)
+
+
+def short_name(name: str) -> str:
+    """The name of a node, shortened to `NAME_WIDTH_MAX`."""
+    if len(name) <= NAME_WIDTH_MAX:
+        return name
+    start = name[: (NAME_WIDTH_MAX - len("...")) // 2] + "..."
+    return start + name[len(start) - NAME_WIDTH_MAX :]
 
 
 def events_of(row: Replica, origin: str) -> tuple[str, str]:
@@ -180,7 +204,7 @@ def age_words(age_s: float | None) -> str:
 
 def origin_title(origin: str) -> str:
     """The heading of an origin's column."""
-    return "FROM old ids" if origin == OLD_IDS else f"FROM {origin}"
+    return f"FROM {_SUMS.get(origin, short_name(origin))}"
 
 
 def path_words(path: str) -> str:

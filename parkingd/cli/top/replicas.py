@@ -41,12 +41,12 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     """A row for each node, the most important first."""
     answer = model.replicas
     if model.lost is not None or model.is_stale(now, ui.interval_s):
-        return _last_known(model, ui, width)
+        return _last_known(model, width)
     if answer is None or not answer.items:
         return _groups_of_checksums(model, ui)
     isolated = model.isolations()
     answer = replace(answer, items=tuple(ranked(answer, isolated)))
-    table = vectors(answer, model.cars, width, ui.glyphs)
+    table = vectors(answer, model.cars, width)
     wanted = ui.filter_of(Panel.REPLICAS)
     chosen = [
         (row, drawn)
@@ -59,8 +59,6 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         return line("  ", words.more(rows[:start] + rows[stop:], rows[start:stop], isolated))
 
     foot = [_received(answer), *_kept(answer, width, is_brief=ui.focus is not Panel.REPLICAS)]
-    if table.legend:
-        foot.append(line((table.legend, "dim")))
     return Drawing(
         words.headline(answer, width - TITLE_FIXED_WIDTH, isolated),
         table.head,
@@ -71,12 +69,12 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
     )
 
 
-def _last_known(model: Model, ui: Ui, width: int) -> Drawing:
+def _last_known(model: Model, width: int) -> Drawing:
     """The vectors of the last answer, without states, while the watched node does not respond."""
     if not model.replicas:
         return Drawing(UNKNOWN, None, fixed([]))
     rows = (replace(row, state=UNKNOWN, age_s=None, missing={}) for row in ranked(model.replicas))
-    table = vectors(replace(model.replicas, items=tuple(rows)), {}, width, ui.glyphs)
+    table = vectors(replace(model.replicas, items=tuple(rows)), {}, width)
     return Drawing(f"as last seen by {model.node}", table.head, fixed(table.rows))
 
 
@@ -157,5 +155,6 @@ def _groups_of_checksums(model: Model, ui: Ui) -> Drawing:
 def _label(replicas: ReplicaList, verb: str = "") -> str:
     """The start of a line about the answering node, such as ``gary keeps``. All labels have one
     width; without a verb, the label is blank."""
-    text = f"{replicas.node} {verb}" if verb else ""
-    return text.ljust(len(f"{replicas.node} received  "))
+    name = words.short_name(replicas.node)
+    text = f"{name} {verb}" if verb else ""
+    return text.ljust(len(f"{name} received  "))

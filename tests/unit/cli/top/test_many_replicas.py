@@ -1,4 +1,4 @@
-"""The panel of the replicas shows the nodes that matter when not all of them fit."""
+"""The panel of the replicas and `replicas` show the nodes that matter when not all of them fit."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from parkingd.cli.text.render import as_table
 from parkingd.cli.top.layout import Size
 from parkingd.cli.top.model import Model
 from parkingd.cli.top.ui import Panel, Ui
@@ -33,11 +34,7 @@ def panel(model: Model, size: Size = Size(80, 24), ui: Ui | None = None) -> list
 
 
 def nodes(lines: list[str]) -> list[str]:
-    return [
-        found[1]
-        for each in lines
-        if (found := re.match(r"(?:\* )?(?:\d+ )?(\S+) [\d?]+ [\d?o·]", each))
-    ]
+    return [found[1] for each in lines if (found := re.match(r"(?:\* )?(\S+) \d+ [\do]", each))]
 
 
 @pytest.mark.parametrize("count", [4, 7, 12])
@@ -107,3 +104,49 @@ def test_the_title_has_the_range_of_rows_after_scrolling_or_without_room_below()
     assert title.endswith(", 2-4 of 12")
     assert lines[3] == "+9 more: 1 dead, 8 equal to amy"
     assert panel(model, Size(80, 18))[0].endswith(" of 12")
+
+
+def test_the_origins_that_do_not_fit_are_added_up_in_one_column() -> None:
+    missing = {"amy": 2, "cy": 1, "kim": 4}
+    lines = words(seen_by("cy", NAMES, lou=cut_off(missing)))
+    first = next(at for at, each in enumerate(lines) if each.startswith("EVENTS AT"))
+    assert lines[first : first + 3] == [
+        "EVENTS AT FROM amy FROM cy FROM lou FROM others STATE AS OF",
+        "lou 18 of 20 19 of 20 20 176 of 180 dead 14s ago",
+        "* cy 20 20 20 180 current now",
+    ]
+
+
+def test_a_node_that_has_not_reported_has_no_sum() -> None:
+    unknown = {"state": "unknown", "vector": {}, "lacks": None, "age_s": None, "root": None}
+    assert "lou ? ? ? ? unknown -" in panel(seen_by("amy", NAMES, lou=unknown))
+
+
+def test_a_narrow_panel_with_long_names_has_one_column_for_all_origins() -> None:
+    names = [f"{name}-at-the-northern-entrance" for name in NAMES]
+    lines = words(seen_by(names[0], names, **{names[1]: DEAD}), Size(60, 24))
+    assert "EVENTS AT FROM all STATE AS OF" in lines
+    assert "* amy-at-t...-entrance 240 current now" in lines
+
+
+@pytest.mark.parametrize("count", [3, 4, 7, 12])
+@pytest.mark.parametrize("length", [5, 20, 63])
+@pytest.mark.parametrize("seq", [20, 1_234_567])
+def test_the_command_fits_80_columns(
+    monkeypatch: pytest.MonkeyPatch, count: int, length: int, seq: int
+) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    names = [name.ljust(length, "x") for name in NAMES[:count]]
+    dead = dict.fromkeys(names[1:], cut_off({names[0]: seq // 2, "(old)": 3}))
+    delivery = {"origin": names[1], "replica": "b", "first": seq - 1, "last": seq, "age_s": 4.0}
+    document = answer(names, 312, seq, **dead) | {"deliveries": [delivery | {"path": "snapshot"}]}
+    lines = list(as_table(document, False))
+    assert max(map(len, lines)) <= 80
+    assert sum(f" lacks {seq // 2 + 3} at most " in each for each in lines) == count - 1
+
+
+def test_the_command_shows_every_origin_in_a_wide_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "200")
+    head = list(as_table(answer(NAMES, old_ids=2), False))[2]
+    assert re.findall(r"FROM (\w+)", head) == [*NAMES, "old"]
+    assert head.endswith("CHECKSUM")

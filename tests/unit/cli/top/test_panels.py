@@ -83,7 +83,7 @@ def test_every_panel_and_the_key_facts_are_visible_at_every_size(size: Size) -> 
         assert f"{panel.value} {panel.name.capitalize()}" in shown
     assert ("6 Stays" in shown) == (size.width >= TWO_COLUMNS_WIDTH)
     assert ("last hour" in shown) == (size.height >= 32)
-    assert "harry is suspect and lacks at most 2" in shown
+    assert "Replicas  harry is suspect" in shown
     assert "q quit" in shown
 
 

@@ -62,7 +62,7 @@ PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry"
 def test_the_default_view_at_80x24_shows_a_partition() -> None:
     lines = words(showing(PARTITION))
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)
-    assert "larry is dead and lacks at most 3 events" in lines[first]
+    assert "larry is dead and lacks 3 events at most" in lines[first]
     assert lines[first + 1 : first + 7] == [
         "EVENTS AT FROM gary FROM harry FROM larry STATE AS OF CHECKSUM",
         "larry 18 of 20 19 of 20 20 dead 14s ago abababab",
@@ -127,19 +127,9 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
     shown = "\n".join(lines)
     for name in TEN:
         assert re.search(rf"{name} .*(current|dead)", shown), name
-    (behind,) = (each for each in lines if re.search("dead 14s ago", each))
-    assert len(re.findall(r" 345\b|1234222 of 1234567", behind)) == 9
-    for phrase in ("old: 312 old replica ids", "40 by push", "1000+ by parkingd-7"):
+    assert re.search(r"parkingd-7 .* \d+ of \d+ dead 14s ago", shown)
+    for phrase in ("FROM others", "40 by push", "1000+ by parkingd-7"):
         assert phrase in shown
-    assert "do not fit" not in shown
-
-
-def test_origins_that_do_not_fit_are_counted_and_those_with_a_lack_stay() -> None:
-    names = [f"node-{number:02}" for number in range(30)]
-    model = showing(answer(names, **{names[1]: cut_off({names[-1]: 77})}))
-    shown = text(model, ui=CHOSEN)
-    assert re.search(r"node-01 .* 77 dead", shown)
-    assert re.search(r"\d+ columns do not fit", shown)
 
 
 def test_many_nodes_in_trouble_are_counted() -> None:
@@ -264,7 +254,10 @@ def test_a_member_has_one_state_in_the_headline_and_in_both_panels(state: str) -
     assert any(re.match(f"harry 19 of 20 .* {state} ", each) for each in lines)
 
 
-def test_every_table_calls_the_checksum_by_that_name_and_tsv_keeps_root() -> None:
+def test_every_table_calls_the_checksum_by_that_name_and_tsv_keeps_root(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
     digest = {"kind": "Digest", "items": [{"root": "ab", "nodes": TRIO}], "unreachable": []}
     status = {"kind": "Status", "lot": {"root": "ab"}}
     for document in (PARTITION, digest, status, {"kind": "Lot", "root": "ab"}):
@@ -274,9 +267,10 @@ def test_every_table_calls_the_checksum_by_that_name_and_tsv_keeps_root() -> Non
         assert "root" in "\n".join(as_tsv(document))
 
 
-def test_the_command_prints_the_same_figures() -> None:
+def test_the_command_prints_the_same_figures(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
     assert list(as_table(PARTITION, False)) == [
-        "larry is dead and lacks at most 3 events",
+        "larry is dead and lacks 3 events at most",
         "",
         "EVENTS AT  FROM gary  FROM harry  FROM larry  STATE            AS OF    CHECKSUM",
         "gary       20         20          20          current          now      abababab",
