@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
 from parkingd.cli.text.durations import format_age
@@ -25,7 +25,10 @@ CUT_OFF: Final = "cut off"
 """The dashboard's state for a member that responds on its own socket, but not to the watched
 node."""
 
-_URGENCY: Final = ("isolated", "dead", "suspect", CUT_OFF, "", "left")
+STOPPED: Final = "stopped"
+"""The word for a member that has left: it was stopped on purpose, so it is not compared."""
+
+_URGENCY: Final = ("isolated", "dead", "suspect", CUT_OFF, "", STOPPED)
 """The values of `absence`, the most urgent first."""
 
 NAMED_MAX: Final = 2
@@ -69,27 +72,45 @@ def is_last_known(row: Replica) -> bool:
 
 
 def headline(replicas: ReplicaList, width: int, isolated: Collection[str] = ()) -> str:
-    """``all 3 equal``, or what keeps the replicas from being equal, the most urgent first. A
+    """``all 3 equal``, or what keeps the replicas from being equal, and then the stopped nodes. A
     headline that would be longer than ``width`` leaves out the numbers of missing events.
     ``isolated``: the nodes that `isolate` is known to cut off."""
-    by_predicate: dict[str, list[Replica]] = {}
-    by_trouble: dict[str, list[str]] = {}
-    for row in sorted(replicas, key=lambda row: urgency(row, isolated)):
-        if predicate := _predicate(row, isolated):
-            by_predicate.setdefault(predicate, []).append(row)
-            by_trouble.setdefault(_trouble(row, isolated), []).append(row.name)
-    text = "; ".join(_sentence(rows, isolated) for rows in by_predicate.values())
+    stopped = stopped_names(replicas)
+    running = [row for row in replicas if row.name not in stopped]
+    troubled = [row for row in running if _predicate(row, isolated)]
+    troubled.sort(key=lambda row: urgency(row, isolated))
+    ending = [nodes_are(stopped, STOPPED)] if stopped else []
+    if not troubled:
+        return "; ".join(_agreement(running) + ending) or "no other node"
+    alike = _grouped(troubled, lambda row: _predicate(row, isolated))
+    text = "; ".join([_sentence(rows, isolated) for rows in alike.values()] + ending)
     text = _LACKING.sub(lambda found: _counted(int(found[0]), "event"), text, count=1)
-    if len(text) > width:
-        return "; ".join(nodes_are(names, trouble) for trouble, names in by_trouble.items())
-    if text:
+    if len(text) <= width:
         return text
-    if len(replicas) == 1:
-        return "no other node"
-    checksums = {row.root for row in replicas}
-    if len(checksums) == 1 and None not in checksums:
-        return f"all {len(replicas)} equal"
-    return f"all {len(replicas)} have every event"
+    alike = _grouped(troubled, lambda row: _trouble(row, isolated))
+    brief = [nodes_are([row.name for row in rows], trouble) for trouble, rows in alike.items()]
+    return "; ".join(brief + ending)
+
+
+def stopped_names(replicas: ReplicaList) -> list[str]:
+    """The nodes that were stopped on purpose."""
+    return [row.name for row in replicas if absence(row) == STOPPED]
+
+
+def _agreement(rows: Sequence[Replica]) -> list[str]:
+    """The sentence for nodes without trouble; none for a single node."""
+    if len(rows) < 2:
+        return []
+    checksums = {row.root for row in rows}
+    is_equal = len(checksums) == 1 and None not in checksums
+    return [f"all {len(rows)} {'equal' if is_equal else 'have every event'}"]
+
+
+def _grouped(rows: Sequence[Replica], key: Callable[[Replica], str]) -> dict[str, list[Replica]]:
+    groups: dict[str, list[Replica]] = {}
+    for row in rows:
+        groups.setdefault(key(row), []).append(row)
+    return groups
 
 
 def more(hidden: Sequence[Replica], shown: Sequence[Replica], isolated: Collection[str]) -> str:
@@ -123,7 +144,7 @@ def absence(row: Replica, isolated: Collection[str] = ()) -> str:
         return "isolated"
     if row.member_state == CUT_OFF:
         return "" if isolated else CUT_OFF  # The others are not at fault for an isolation.
-    return "" if row.member_state == "alive" else row.member_state
+    return {"alive": "", "left": STOPPED}.get(row.member_state, row.member_state)
 
 
 def _trouble(row: Replica, isolated: Collection[str]) -> str:
@@ -153,7 +174,7 @@ def _predicate(row: Replica, isolated: Collection[str], *, is_plural: bool = Fal
     be, have, lack = ("are", "have", "lack") if is_plural else ("is", "has", "lacks")
     clauses = []
     if reason := absence(row, isolated):
-        clauses.append(f"{have if reason == 'left' else be} {reason}")
+        clauses.append(f"{be} {reason}")
     if row.state == ReplicaState.BEHIND:
         clauses.append(f"{lack} {missing_count(row)}")
     elif row.state == ReplicaState.DIFFERS:

@@ -58,13 +58,13 @@ def replicas(model: Model, ui: Ui, width: int, now: Moment) -> Drawing:
         rows = [row for row, _ in chosen]
         return line("  ", words.more(rows[:start] + rows[stop:], rows[start:stop], isolated))
 
-    foot = [_received(answer), *_kept(answer, width, is_brief=ui.focus is not Panel.REPLICAS)]
+    kept = _kept(answer, width, is_brief=ui.focus is not Panel.REPLICAS)
     return Drawing(
         words.headline(answer, width - TITLE_FIXED_WIDTH, isolated),
         table.head,
         fixed([drawn for _, drawn in chosen]),
         more=more,
-        foot=foot,
+        foot=[*_forget_advice(answer, width), _received(answer), *kept],
         extra=[*_traffic(model), *_deliveries(answer)] if ui.focus is Panel.REPLICAS else (),
     )
 
@@ -76,6 +76,17 @@ def _last_known(model: Model, width: int) -> Drawing:
     rows = (replace(row, state=UNKNOWN, age_s=None, missing={}) for row in ranked(model.replicas))
     table = vectors(replace(model.replicas, items=tuple(rows)), {}, width)
     return Drawing(f"as last seen by {model.node}", table.head, fixed(table.rows))
+
+
+def _forget_advice(answer: ReplicaList, width: int) -> list[Line]:
+    """How to remove the stopped nodes, which are otherwise waited for."""
+    stopped = words.stopped_names(answer)
+    if not stopped:
+        return []
+    text = f"If {stopped[0]} will not return, run `parkingd-ctl members forget {stopped[0]}`."
+    if len(stopped) > 1 or width_of(text) > width:
+        text = "To remove a stopped node: `parkingd-ctl members forget NAME`"
+    return [line(text)]
 
 
 def _labelled(answer: ReplicaList, verb: str, *parts: Part) -> Line:

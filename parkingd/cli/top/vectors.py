@@ -67,7 +67,7 @@ def _seqs(origin: str, replicas: ReplicaList) -> _Column:
     cells: list[list[Part]] = []
     for row, (seq, of_all) in zip(replicas, counts, strict=True):
         style = "dim" if words.is_last_known(row) else "strong" if row.name == origin else "plain"
-        cells.append([(seq.rjust(seq_width), style), (of_all, "warn")])
+        cells.append([(seq.rjust(seq_width), style), (of_all, _style_of_lag(row))])
     return _Column(words.origin_title(origin), cells)
 
 
@@ -76,12 +76,17 @@ def _mark(row: Replica, replicas: ReplicaList) -> str:
 
 
 def _state(row: Replica) -> tuple[str, str]:
-    style = "good" if words.is_well(row) else "warn"
+    style = "good" if words.is_well(row) else _style_of_lag(row)
     return words.state_of(row), "bad" if row.state == ReplicaState.DIFFERS else style
 
 
 def _age(row: Replica) -> tuple[str, str]:
-    return words.age_words(row.age_s), "warn" if words.is_last_known(row) else "dim"
+    return words.age_words(row.age_s), _style_of_lag(row) if words.is_last_known(row) else "dim"
+
+
+def _style_of_lag(row: Replica) -> str:
+    """A stopped node is expected to fall behind."""
+    return "dim" if words.absence(row) == words.STOPPED else "warn"
 
 
 def _width(cell: Sequence[Part]) -> int:

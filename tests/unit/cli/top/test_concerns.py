@@ -44,6 +44,14 @@ def test_a_quick_restart_of_a_node_is_not_degraded() -> None:
     assert "DEGRADED" not in line
 
 
+def test_a_stopped_node_is_named_but_is_no_concern() -> None:
+    poll = polled(100)
+    poll.members["items"].append({"name": "joe", "state": "left"})
+    line = first_line(folded(poll))
+    assert "· joe is stopped " in line
+    assert " OK " in line
+
+
 def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
     line = first_line(folded(silent(100, GRACE_S)))
     assert "joe is dead" in line

@@ -18,6 +18,7 @@ NAMES = ["amy", "bob", "cy", "dan", "eve", "fay", "gus", "hal", "ivy", "jo", "ki
 DEAD = cut_off({"amy": 2})
 BEHIND = {"state": "behind", "missing": {"bob": 1}, "root": "cd" * 16}
 CUT_OFF = BEHIND | {"member_state": "cut off"}
+STOPPED = DEAD | {"member_state": "left", "root": "ef" * 16}
 
 
 def seen_by(node: str, names: list[str], *isolated: str, **changes: Any) -> Model:
@@ -150,3 +151,38 @@ def test_the_command_shows_every_origin_in_a_wide_terminal(monkeypatch: pytest.M
     head = list(as_table(answer(NAMES, old_ids=2), False))[2]
     assert re.findall(r"FROM (\w+)", head) == [*NAMES, "old"]
     assert head.endswith("CHECKSUM")
+
+
+def test_a_stopped_node_comes_last_and_does_not_hide_that_the_others_are_equal() -> None:
+    title, *lines = panel(seen_by("cy", NAMES[:4], amy=STOPPED))
+    assert title == "all 3 equal; amy is stopped"
+    assert nodes(lines) == ["cy", "bob", "dan", "amy"]
+    assert " stopped " in lines[3]
+    assert lines[4] == "If amy will not return, run `parkingd-ctl members forget amy`."
+    assert next(as_table(answer(NAMES[:4], amy=STOPPED), False)) == title
+
+
+def test_a_stopped_node_follows_a_dead_one_and_is_counted_if_it_has_no_row() -> None:
+    title, *lines = panel(seen_by("cy", NAMES[:7], amy=STOPPED, gus=DEAD))
+    assert title == "gus is dead and lacks 2 events at most; amy is stopped"
+    assert lines[3] == "+4 more: 3 equal to cy, 1 stopped"
+    assert "members forget amy" in lines[4]
+
+
+def test_a_stopped_node_is_not_the_other_side_of_a_partition() -> None:
+    changes = dict.fromkeys(NAMES[:4], DEAD) | {"eve": STOPPED}
+    assert nodes(panel(seen_by("fay", NAMES[:6], "fay", **changes))) == ["fay", "amy", "bob"]
+
+
+def test_the_last_running_node_is_not_called_equal() -> None:
+    assert panel(seen_by("amy", NAMES[:2], bob=STOPPED))[0] == "bob is stopped"
+    assert panel(seen_by("amy", NAMES[:1]))[0] == "no other node"
+
+
+@pytest.mark.parametrize("stopped", [["bob", "cy"], ["b" * 30]], ids=["two", "long"])
+def test_the_advice_names_no_node_if_there_are_several_or_the_name_is_long(
+    stopped: list[str],
+) -> None:
+    model = seen_by("amy", ["amy", *stopped], **dict.fromkeys(stopped, STOPPED))
+    lines = panel(model, Size(60, 24))
+    assert "To remove a stopped node: `parkingd-ctl members forget NAME`" in lines

@@ -96,10 +96,11 @@ ROWS = [
 ]
 
 
-def test_the_title_says_equal_only_if_every_row_does() -> None:
+def test_the_title_says_equal_only_if_every_running_node_is() -> None:
     for harry, larry in product(ROWS, repeat=2):
         document = answer(["gary", "harry", "larry"], harry=harry, larry=larry)
-        is_equal = not harry and not larry
+        running = [it for it in (harry, larry) if it.get("member_state") != "left"]
+        is_equal = bool(running) and not any(running)
         assert ("equal" in text(showing(document))) == is_equal, (harry, larry)
         assert ("equal" in "\n".join(as_table(document, False))) == is_equal, (harry, larry)
 
