@@ -1,7 +1,8 @@
 """The version vectors as a table, with a row for each node and a column for each origin. Pure.
 
-A cell says how many events of the origin the node has, such as ``7`` or ``7 of 9``. The origins
-that do not fit are added up in one column. The checksums are shown if there is room left.
+A cell says how many events of the origin the node has, such as ``7`` or ``7 of 9``. A narrow table
+first loses the checksums and its wide gaps. Then the origins that do not fit are added up in one
+column.
 """
 
 from __future__ import annotations
@@ -14,8 +15,6 @@ from parkingd.cli.text.replica_ranking import narrowed
 from parkingd.cli.top.ink import Line, Part, line, width_of
 from parkingd.client.answers import Replica, ReplicaList
 from parkingd.protocol.api.replica_outcomes import ReplicaState
-
-GAP: Final = "  "
 
 STATE_WIDTH_MIN: Final = 8
 AGE_WIDTH_MIN: Final = 8
@@ -56,8 +55,12 @@ def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int) -> Vecto
         origins = [_seqs(origin, shown) for origin in shown.origins]
         return [_Column(words.CORNER, names), *origins, state, *inside, age]
 
-    chosen = columns(narrowed(replicas, replicas.items, lambda it: _fits(columns(it), width)))
-    return _drawn([*chosen, checksum] if _fits([*chosen, checksum], width) else chosen)
+    whole = columns(replicas)
+    for chosen, gap in (([*whole, checksum], 2), (whole, 2), (whole, 1)):
+        if _total_width(chosen, gap) <= width:
+            return _drawn(chosen, gap)
+    fewer = narrowed(replicas, replicas.items, lambda it: _total_width(columns(it), 2) <= width)
+    return _drawn(columns(fewer), 2)
 
 
 def _seqs(origin: str, replicas: ReplicaList) -> _Column:
@@ -93,19 +96,19 @@ def _width(cell: Sequence[Part]) -> int:
     return sum(width_of(part if isinstance(part, str) else part[0]) for part in cell)
 
 
-def _fits(columns: Sequence[_Column], width: int) -> bool:
-    return sum(column.width for column in columns) + len(GAP) * (len(columns) - 1) <= width
+def _total_width(columns: Sequence[_Column], gap: int) -> int:
+    return sum(column.width for column in columns) + gap * (len(columns) - 1)
 
 
-def _drawn(columns: Sequence[_Column]) -> Vectors:
+def _drawn(columns: Sequence[_Column], gap: int) -> Vectors:
     head: list[Part] = []
     rows: list[list[Part]] = [[] for _ in columns[0].cells]
     for column in columns:
         width = column.width
         title = column.title.rjust(width) if column.right else column.title.ljust(width)
-        head += [(title, "head"), GAP]
+        head += [(title, "head"), " " * gap]
         for row, cell in zip(rows, column.cells, strict=True):
             padding = " " * (width - _width(cell))
             row += [padding, *cell] if column.right else [*cell, padding]
-            row.append(GAP)
+            row.append(" " * gap)
     return Vectors(line(*head[:-1]), [line(*row[:-1]) for row in rows])

@@ -12,6 +12,7 @@ from parkingd.cli.text.render import as_table
 from parkingd.cli.top.layout import Size
 from parkingd.cli.top.model import Model
 from parkingd.cli.top.ui import Panel, Ui
+from tests.unit.cli.top.frames import text
 from tests.unit.cli.top.test_replicas import answer, cut_off, showing, words
 
 NAMES = ["amy", "bob", "cy", "dan", "eve", "fay", "gus", "hal", "ivy", "jo", "kim", "lou"]
@@ -116,6 +117,12 @@ def test_the_origins_that_do_not_fit_are_added_up_in_one_column() -> None:
         "lou 18 of 20 19 of 20 20 176 of 180 dead 14s ago",
         "* cy 20 20 20 180 current now",
     ]
+
+
+def test_three_nodes_keep_their_columns_beside_the_members() -> None:
+    model = seen_by("gary", ["gary", "harry", "larry"])
+    assert "FROM gary FROM harry FROM larry STATE" in text(model, Size(110, 35))
+    assert "FROM gary  FROM harry  FROM larry  STATE" in text(model, Size(114, 35))
 
 
 def test_a_node_that_has_not_reported_has_no_sum() -> None:
