@@ -49,7 +49,9 @@ def vectors(replicas: ReplicaList, cars: Mapping[str, int], width: int) -> Vecto
     checksum = _Column(
         "CHECKSUM", [[(row.root[:8] if row.root else "-", "dim")] for row in replicas], 8
     )
-    names = [[_mark(row, replicas), (words.short_name(row.name), "strong")] for row in replicas]
+    names: list[list[Part]] = [
+        [_mark(row, replicas), (words.short_name(row.name), "strong")] for row in replicas
+    ]
 
     def columns(shown: ReplicaList) -> list[_Column]:
         origins = [_seqs(origin, shown) for origin in shown.origins]
