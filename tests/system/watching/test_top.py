@@ -250,7 +250,7 @@ def test_a_partition_and_its_healing_are_shown_at_80x24(cluster: Cluster) -> Non
         both = r"larry is isolated and lacks \d+ events?; gary lacks \d+ "
         until(lambda: re.search(both, ctl(cluster, larry, "top", "--once").out), "larry shows both")
         with frozen(larry):
-            window.until_shown("larry is dead and lacks at most")
+            window.until_shown("larry is dead and lacks", "at most")
         larry.read("isolate", "off")
         window.until_shown("all 2 equal", "2/100")
         window.type(b"/THERE1\r")
