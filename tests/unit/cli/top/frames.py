@@ -19,3 +19,7 @@ def drawn(model: Model, size: Size = SMALL, ui: Ui | None = None) -> list[str]:
 
 def text(model: Model, size: Size = SMALL, ui: Ui | None = None) -> str:
     return "\n".join(drawn(model, size, ui))
+
+
+def words(model: Model, size: Size = SMALL, ui: Ui | None = None) -> list[str]:
+    return [" ".join(each.split()) for each in drawn(model, size, ui)]

@@ -12,8 +12,8 @@ from parkingd.cli.text.render import as_table
 from parkingd.cli.top.layout import Size
 from parkingd.cli.top.model import Model
 from parkingd.cli.top.ui import Panel, Ui
-from tests.unit.cli.top.frames import text
-from tests.unit.cli.top.test_replicas import answer, cut_off, showing, words
+from tests.unit.cli.top.frames import SMALL, text, words
+from tests.unit.cli.top.replica_answers import answer, cut_off, showing
 
 NAMES = ["amy", "bob", "cy", "dan", "eve", "fay", "gus", "hal", "ivy", "jo", "kim", "lou"]
 DEAD = cut_off({"amy": 2})
@@ -27,7 +27,7 @@ def seen_by(node: str, names: list[str], *isolated: str, **changes: Any) -> Mode
     return replace(model, node=node, isolated_s=dict.fromkeys(isolated, 30.0))
 
 
-def panel(model: Model, size: Size = Size(80, 24), ui: Ui | None = None) -> list[str]:  # noqa: B008
+def panel(model: Model, size: Size = SMALL, ui: Ui | None = None) -> list[str]:
     """The title of the panel, and the lines below its headings, in the stacked layout."""
     lines = words(model, size, ui)
     first = next(at for at, each in enumerate(lines) if "4 Replicas" in each)

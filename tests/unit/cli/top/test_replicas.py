@@ -19,41 +19,12 @@ from parkingd.cli.top.replicas import replicas
 from parkingd.cli.top.sides import Side, combined
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import ReplicaList, Status
-from parkingd.formats.documents.document_values import envelope
-from tests.unit.cli.top.frames import drawn, text
+from tests.unit.cli.top.frames import drawn, text, words
 from tests.unit.cli.top.polls import moment, polled
+from tests.unit.cli.top.replica_answers import answer, cut_off, showing
 
 CHOSEN = Ui(focus=Panel.REPLICAS)
 TEN = [f"parkingd-{number}" for number in range(10)]
-
-
-def answer(names: list[str], old_ids: int = 0, seq: int = 20, **changes: Any) -> dict[str, Any]:
-    """An answer of the first node. ``changes``: by name, the fields in which a row differs."""
-    origins = [*names, "(old)"] if old_ids else names
-    items = []
-    for name in names:
-        row = {"name": name, "replica": name, "member_state": "alive", "state": "current"}
-        row |= {"age_s": 0.0, "root": "ab" * 16, "missing": {}} | changes.get(name, {})
-        vector = {origin: seq - row["missing"].get(origin, 0) for origin in origins}
-        items.append({"vector": vector, "lacks": sum(row["missing"].values())} | row)
-    body = {"items": items, "origins": origins, "old_ids": old_ids, "deliveries": []}
-    body["received"] = {"anti_entropy": 3, "gap_repair": 2, "push": 40, "snapshot": 0}
-    waits_for = {row["name"]: row["lacks"] for row in items if row["lacks"]}
-    body["log"] = {"kept": max(waits_for.values(), default=0), "waits_for": waits_for}
-    body["tombstones"] = {"kept": 45_000, "waits_for": dict.fromkeys(waits_for, 1_000)}
-    return envelope("ReplicaList", names[0], NOW.wall_ms, body)
-
-
-def cut_off(missing: dict[str, int]) -> dict[str, Any]:
-    return {"member_state": "dead", "state": "behind", "age_s": 14.2, "missing": missing}
-
-
-def showing(document: dict[str, Any]) -> Model:
-    return after(demo_model(), Replicated(NOW, read(ReplicaList, document)))
-
-
-def words(model: Model, size: Size = Size(80, 24), ui: Ui | None = None) -> list[str]:  # noqa: B008
-    return [" ".join(each.split()) for each in drawn(model, size, ui)]
 
 
 PARTITION = answer(["gary", "harry", "larry"], larry=cut_off({"gary": 2, "harry": 1}))
