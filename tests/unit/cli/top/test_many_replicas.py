@@ -9,7 +9,9 @@ from typing import Any
 import pytest
 
 from parkingd.cli.text.render import as_table
-from parkingd.cli.top.layout import Size
+from parkingd.cli.top.demo import NOW
+from parkingd.cli.top.ink import PALETTE, cells
+from parkingd.cli.top.layout import Size, compose
 from parkingd.cli.top.model import Model
 from parkingd.cli.top.ui import Panel, Ui
 from tests.unit.cli.top.frames import SMALL, text, words
@@ -186,10 +188,33 @@ def test_the_last_running_node_is_not_called_equal() -> None:
     assert panel(seen_by("amy", NAMES[:1]))[0] == "no other node"
 
 
-@pytest.mark.parametrize("stopped", [["bob", "cy"], ["b" * 30]], ids=["two", "long"])
+@pytest.mark.parametrize("stopped", [["b", "c"], ["b" * 30]], ids=["two", "long"])
 def test_the_advice_names_no_node_if_there_are_several_or_the_name_is_long(
     stopped: list[str],
 ) -> None:
     model = seen_by("amy", ["amy", *stopped], **dict.fromkeys(stopped, STOPPED))
     lines = panel(model, Size(60, 24))
     assert "To remove a stopped node: `parkingd-ctl members forget NAME`" in lines
+
+
+def test_only_a_node_that_was_not_stopped_has_the_colour_of_a_warning() -> None:
+    lines = compose(seen_by("amy", NAMES[:3], bob=STOPPED, cy=DEAD), Ui(), SMALL, NOW).lines
+    warned = [it.plain for it in lines if any(c.style == PALETTE["warn"] for c in cells(it, 80))]
+    assert nodes([" ".join(it.split()) for it in warned]) == ["cy"]
+
+
+def test_the_count_of_further_rows_displaces_no_footer_in_a_large_panel() -> None:
+    model = seen_by("n0", [f"n{number}" for number in range(30)])
+    lines = panel(model, ui=Ui(focus=Panel.REPLICAS, maximised=True))
+    assert (lines[-4], lines[-1]) == ("+15 more, equal to n0", "45000 tombstones")
+
+
+def test_a_single_row_that_has_no_room_is_counted_in_the_title() -> None:
+    assert panel(seen_by("amy", NAMES[:4]), Size(80, 18))[0] == "all 4 equal, 1-3 of 4"
+
+
+def test_every_node_keeps_its_column_if_only_the_other_origins_do_not_fit() -> None:
+    document = answer(NAMES[:4], old_ids=1)
+    document["origins"].append("(agreed)")
+    head = "EVENTS AT FROM amy FROM bob FROM cy FROM dan FROM others STATE AS OF"
+    assert head in words(showing(document), Size(81, 24))
