@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A real day of a real car park, through three daemons, one of which is killed at noon.
+"""A real car park's occupancy with invented plates, through three daemons, one of which is killed.
 
 Turns an operator's published figures into entries and exits and records them as fast as
 they are acknowledged, spread over three daemons. At noon one daemon is killed (-9) with requests in
@@ -304,7 +304,9 @@ def replay(day: str, seed: int, output: Output, cameras: Cameras | None = None) 
 
 def main() -> int:
     """Run the replay and return the exit status. Raises Unexpected."""
-    parser = argparse.ArgumentParser(description="Replay a real day through three daemons.")
+    parser = argparse.ArgumentParser(
+        description="Replay a real car park's occupancy with invented plates through three daemons."
+    )
     parser.add_argument(
         "days", metavar="DAY", nargs="*", help=f"{', '.join(DAYS)} (default: oldenburg)"
     )

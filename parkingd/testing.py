@@ -1,5 +1,6 @@
 """The public interface for trying a program without a car park: temporary daemons, a stand-in
-relay, and the cars of real days. `docs/programs/python.md` describes it."""
+relay, and invented cars that follow a real car park's occupancy.
+`docs/programs/python.md` describes it."""
 
 from parkingd.cli.demo.car_park_day import Hour, Movement, Step, recorded_hours
 from parkingd.cli.demo.days import DAYS

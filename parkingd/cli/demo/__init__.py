@@ -1,1 +1,1 @@
-"""`parkingd-ctl demo`: replays a day of a real car park on this machine."""
+"""`parkingd-ctl demo`: replays a real car park's occupancy with invented plates."""

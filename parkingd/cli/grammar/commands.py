@@ -143,7 +143,7 @@ _TRIAL: Final = {
     ),
     "demo": CommandHelp(
         "",
-        "Replay a real day on three temporary nodes.",
+        "Replay a real day's occupancy with invented plates on three temporary nodes.",
         ("demo", "demo --speed 60 --seconds 600 --kill-every 60", "demo --day trier"),
         terminal_arguments.add_demo,
         terminal_arguments.check_demo,
