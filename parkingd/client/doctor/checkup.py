@@ -160,6 +160,8 @@ def _members(readings: Readings) -> Results:
     for name, state in sorted((it["name"], it["state"]) for it in members):
         cause = LOCAL if hosts[name] in local_hosts else ""
         missing = findings.of_warning(WarningKind.MEMBER_MISSING.of(name=name, cause=cause))
+        if WarningKind.ONE_WAY_LINK.of(name=name).text in readings["status"]["warnings"]:
+            continue  # The member runs, and that warning has the remedy.
         if state == "left":
             remedy = (
                 f"Start parkingd on {name}. If it will not return, run "
@@ -195,7 +197,10 @@ def _multicast(readings: Readings, *, is_alone: bool) -> Results:
 
 def _versions(readings: Readings) -> Results:
     members = readings["members"]["items"]
-    versions = {it["name"]: it["version"] for it in members if it["state"] == "alive"}
+    # A member that only others hear has no version here.
+    versions = {
+        it["name"]: it["version"] for it in members if it["state"] == "alive" and it["version"]
+    }
     if set(versions.values()) == {__version__}:
         yield _ok(f"all running nodes have {__version__}")
     else:

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from parkingd import __version__
 from parkingd.client.doctor.checkup import examine
 from parkingd.client.doctor.findings import check_of
 from parkingd.client.doctor.older_daemons import _RELEASED_TEXTS
@@ -74,6 +75,27 @@ def test_a_missing_member_is_one_finding_however_the_node_words_it() -> None:
     items = [{"name": name, "state": state, "version": ""} for name, state in members]
     findings = found("members", status=status, members={"items": items})
     assert findings == [("warning", "member_missing")]
+
+
+def test_a_member_that_only_others_hear_is_not_reported_as_down() -> None:
+    warning = WarningKind.ONE_WAY_LINK.of(name="joe")
+    status = STATUS | {"warnings": [warning.text], "warning_codes": ["one_way_link"]}
+    status |= {"warning_remedies": [warning.remedy]}
+    items = [{"name": "gary", "state": "alive", "version": __version__}]
+    items += [{"name": "joe", "state": "suspect", "version": ""}]
+    assert found("members", status=status, members={"items": items}) == [
+        ("warning", "one_way_link")
+    ]
+    items += [{"name": "diane", "state": "suspect", "version": ""}]
+    assert ("warning", "member_missing") in found(
+        "members", status=status, members={"items": items}
+    )
+
+
+def test_a_member_whose_version_is_unknown_needs_no_upgrade() -> None:
+    versions = {"gary": __version__, "joe": ""}
+    items = [{"name": name, "state": "alive", "version": it} for name, it in versions.items()]
+    assert [state for state, _ in found("versions", members={"items": items})] == ["ok"]
 
 
 def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
