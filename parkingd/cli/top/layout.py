@@ -306,15 +306,15 @@ def _panel(
     top = min(max(ui.tops.get(panel, drawing.first + drawing.start) - drawing.first, 0), last)
     shown = drawing.rows.lines(top, top + visible)
     more = [drawing.more(top, top + visible)] if drawing.more and visible < min(total, room) else []
-    summary = [drawing.summary] if drawing.summary else []
     needs_range = not ui.follows if panel is Panel.EVENTS else top > 0 or not more
-    if total > visible and needs_range:
-        summary.append(f"{top + 1}-{top + len(shown)} of {total}")
+    notes = [f"{top + 1}-{top + len(shown)} of {total}"] if total > visible and needs_range else []
+    notes += [f"seen by {drawing.seen_by}"] if drawing.seen_by else []
+    title = _title(panel, drawing.summary, ui, size.width)
+    for count in range(1, len(notes) + 1):  # A note that does not fit is left out, and not cut.
+        summary = ", ".join(filter(None, (drawing.summary, *notes[:count])))
+        longer = _title(panel, summary, ui, size.width)
+        title = title if longer.plain.endswith(ui.glyphs.ellipsis) else longer
     head = [drawing.head] if drawing.head is not None else []
-    title = _title(panel, ", ".join(summary), ui, size.width)
-    if drawing.seen_by:
-        named = _title(panel, ", ".join([*summary, f"seen by {drawing.seen_by}"]), ui, size.width)
-        title = title if named.plain.endswith(ui.glyphs.ellipsis) else named
     return _filled([title, *head, *shown, *more, *drawing.foot, *drawing.extra], size, ui.glyphs)
 
 

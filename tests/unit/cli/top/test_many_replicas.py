@@ -218,3 +218,12 @@ def test_every_node_keeps_its_column_if_only_the_other_origins_do_not_fit() -> N
     document["origins"].append("(agreed)")
     head = "EVENTS AT FROM amy FROM bob FROM cy FROM dan FROM others STATE AS OF"
     assert head in words(showing(document), Size(81, 24))
+
+
+def test_a_title_leaves_out_a_range_of_rows_that_does_not_fit() -> None:
+    model = seen_by("amy", NAMES[:7])
+    members = [replace(model.members[0], name=name, state="alive") for name in NAMES[:6]]
+    members.append(replace(model.members[0], name="gus", state="dead"))
+    model = replace(model, members=tuple(members))
+    assert "2 Members 6 alive, 1 dead ─" in "\n".join(words(model, SMALL))
+    assert re.search(r"6 alive, 1 dead, 1-\d of 7", text(model, Size(100, 24)))
