@@ -236,3 +236,25 @@ def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_
     stage.pass_ms(20_000)
     assert b.shown("CAR1")
     assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+
+
+@pytest.mark.parametrize("has_chunk_arrived", [False, True])
+def test_the_stall_of_a_snapshot_adds_up_over_broken_connections(has_chunk_arrived: bool) -> None:
+    """A connection that loses a large packet times out sooner than one transfer would warn."""
+    stage = Stage()
+    (a,) = stage.found("a", log_events_max=1)
+    for number in range(9):
+        a.track(f"CAR{number}")
+    stage.pass_ms(2_000)
+    stage.holds = (SnapshotChunk, SnapshotTrailer)
+    b = stage.box("b", 2).start(knows=["a"])
+    for attempt in range(2):
+        assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+        if attempt and has_chunk_arrived:
+            stage.deliver(stage.waiting(SnapshotChunk)[0])
+        stage.pass_ms(2_500)
+        stage.packets.clear()
+        a.node._cluster.snapshots.server.serving.clear()
+        stage.pass_ms(500)
+    assert b.node.counters["snapshots_dropped"] >= 2
+    assert warns(b, WarningKind.SNAPSHOT_STALLED) is not has_chunk_arrived
