@@ -10,6 +10,8 @@ import pytest
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadMembers
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, MemberList, MemberRow
+from parkingd.protocol.cluster.gates.ownership import GateOwnership
+from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, beats, decision, owners, serves, status, warnings
@@ -68,6 +70,15 @@ def one_killed_before_the_break(gates: int) -> Stage:
     return stage
 
 
+def one_returned_long_after_the_other(gates: int) -> Stage:
+    stage = met_before(gates)
+    stage.boxes["b"].stop()
+    stage.boxes["a"].start()
+    stage.pass_ms(SETTLED_MS)
+    stage.boxes["b"].start()
+    return stage
+
+
 def one_was_isolated(gates: int) -> Stage:
     stage = met_before(gates)
     stage.partition("a")
@@ -95,6 +106,7 @@ HISTORIES = (
     one_restarted,
     one_stopped_before_the_break,
     one_killed_before_the_break,
+    one_returned_long_after_the_other,
     one_was_isolated,
     one_got_a_new_disk,
 )
@@ -217,3 +229,38 @@ def test_a_killed_member_is_dead_at_once_although_a_witness_has_a_later_heartbea
     b.kill()
     stage.pass_ms(300)
     assert row(a, "b").state == "dead"
+
+
+def test_a_link_that_breaks_is_a_warning_at_once_and_only_its_ends_are_sighted() -> (
+    None
+):
+    stage = Stage()
+    hub, a, *_ = stage.found("hub", "a", "b", "c")
+    cut(stage, "a", "b")
+    stage.pass_ms(3_000)
+    assert warnings(a, WarningKind.ONE_WAY_LINK) == [{"name": "b"}]
+    assert [it.name for it in beats(hub)[-1].sightings] == ["a", "b"]
+
+
+def test_a_node_that_has_not_withdrawn_its_goodbye_yet_is_not_listed_as_left(monkeypatch) -> None:
+    stage = met_before(1)
+    a, b = stage.boxes["a"], stage.boxes["b"]
+    stage.pass_ms(3_000)
+    b.submit(Leave())
+    stage.pass_ms(5_000)
+    assert row(a, "b").state == "left"
+    monkeypatch.setattr(OwnGoodbye, "tick", lambda *_: None)
+    b.start()
+    stage.pass_ms(5_000)
+    assert row(a, "b").state == "suspect"
+
+
+def test_the_claim_of_an_earlier_incarnation_does_not_count_as_served(monkeypatch) -> None:
+    stage = met_before(6)
+    a, b = stage.boxes["a"], stage.boxes["b"]
+    gates = serves(b)
+    monkeypatch.setattr(GateOwnership, "_rebalance", lambda *_: None)
+    b.start()
+    stage.pass_ms(6_000)
+    assert row(a, "b").state == "suspect"
+    assert set(status(a).gates_unowned) == gates

@@ -159,6 +159,26 @@ def test_a_node_that_is_alone_warns_of_a_stranger_only_while_that_runs(
     assert candidates(a)[str(ELSEWHERE)] == mismatch.value
 
 
+def test_the_warning_of_a_stranger_ends_when_a_member_is_reached() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    a.observe(Candidate(ELSEWHERE, "mdns", "gary"))
+    a.observe(ConnectionFailed(ELSEWHERE, LinkFailure.OTHER_COOKIE))
+    stage.pass_ms(12_000)
+    assert warns(a, WarningKind.PEER_REJECTED)
+    stage.box("b", 2).start(knows=["a"], has_peers=True)
+    stage.pass_ms(2_000)
+    assert not warns(a, WarningKind.PEER_REJECTED)
+
+
+def test_an_invited_node_does_not_miss_an_inviter_that_has_left() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", is_invited=True)
+    a.submit(Leave())
+    stage.pass_ms(13_000)
+    assert not warns(b, WarningKind.INVITER_NOT_FOUND)
+
+
 def test_the_announcement_of_a_stranger_that_has_gone_causes_no_warning() -> None:
     stage = Stage()
     (a,) = stage.found("a")
