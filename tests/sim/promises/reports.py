@@ -6,7 +6,8 @@ no node says for `CORRECTED_MS` that:
 
   - a connected node is dead or has left;
   - a gate is unowned, although a connected node serves it;
-  - others hear a node that is down, although the node can ask all its witnesses.
+  - others hear a node that is down, although the node can ask all its witnesses. A message on a
+    one-way link proves a node alive for `HEARD_MS`, so this may last that much longer.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from typing import TYPE_CHECKING, Final
 from parkingd.carpark.operator.queries.gate_rows import UNOWNED
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.members import ALIVE, GONE
+from tests.sim.promises.owners import HEARD_MS
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:
@@ -70,13 +72,13 @@ class ReportChecker:
         if witnesses <= {it.name for it in self._neighbours(machine)}:
             running = {it.name for it in self._cluster.machines if it.is_up}
             for name in sorted(node._shared.heard_by_others - running):
-                self._note(machine, f"says that others hear {name}, which is down")
+                self._note(machine, f"says that others hear {name}, which is down", HEARD_MS)
 
-    def _note(self, machine: Machine, statement: str) -> None:
-        """Record a false statement, which must not last for `CORRECTED_MS`."""
+    def _note(self, machine: Machine, statement: str, extra_ms: int = 0) -> None:
+        """Record a false statement, which must not last for `CORRECTED_MS` and ``extra_ms``."""
         cluster, key = self._cluster, (machine.index, machine.incarnation, statement)
         since_ms = self._found[key] = self._since_ms.get(key, cluster.time_ms)
-        if cluster.time_ms - since_ms >= CORRECTED_MS:
+        if cluster.time_ms - since_ms >= CORRECTED_MS + extra_ms:
             with cluster.checkers.excuses.under(cluster.network.loss_excuse()):
                 raise Violation("P5", f"{machine.name} {statement}", machine.name)
 
