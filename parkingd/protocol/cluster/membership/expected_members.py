@@ -59,13 +59,11 @@ class ExpectedMembers:
         self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)
 
     def tick(self, now: Now) -> None:
-        """Ask the members whether they hear the awaited nodes that this node cannot suspect. Call
-        this once a second."""
+        """Ask the members whether they hear the awaited nodes that this node cannot suspect: those
+        that it has not reached, and those that have left. Call this once a second."""
         due_ms = now.mono_ms - self._shared.settings.dead_after_ms
         names = {it.name for it in self.unreached(now) if it.since_ms <= due_ms}
         names |= self._since_ms.keys() & {it.name for it in self.reached() if it.state is LEFT}
-        if names:
-            names -= self._shared.goodbyes().keys()
         self._detector.unreached = tuple(sorted(names)[:SUSPICIONS_MAX])
 
     def reached(self) -> list[Member]:

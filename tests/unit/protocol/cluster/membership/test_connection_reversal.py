@@ -122,7 +122,7 @@ def test_two_lanes_behind_one_router_are_told_apart() -> None:
     stage.pass_ms(3_000)
     assert two.shown("KA1")
     assert not warns(one, WarningKind.MEMBER_MISSING)
-    assert not warns(one, WarningKind.GATES_UNOWNED)
+    assert status(one).gates_unowned == ()
     two.stop()
     stage.pass_ms(3_000)
     assert dict(status(one).members)["dead"] == 1

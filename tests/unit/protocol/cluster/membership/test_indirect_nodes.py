@@ -73,7 +73,8 @@ def one_killed_before_the_break(gates: int) -> Stage:
 def one_returned_long_after_the_other(gates: int) -> Stage:
     stage = met_before(gates)
     stage.boxes["b"].stop()
-    stage.boxes["a"].start()
+    for name in ("hub", "a"):
+        stage.boxes[name].start()
     stage.pass_ms(SETTLED_MS)
     stage.boxes["b"].start()
     return stage
@@ -136,6 +137,7 @@ def test_a_broken_link_is_the_only_warning_until_the_node_behind_it_dies(history
 
     b.stop()
     stage.pass_ms(2_500)
+    assert "b" not in owners(a).values()
     assert row(a, "b").state == row(hub, "b").state == "dead"
     assert status(a).warning_codes == status(hub).warning_codes == ()
     stage.pass_ms(CONNECT_MS)
@@ -149,7 +151,6 @@ def test_a_node_that_stops_behind_a_broken_link_has_left_until_it_returns(histor
     b.submit(Leave())
     stage.pass_ms(5_000)
     assert (row(a, "b").state, status(a).verdict.state) == ("left", "ok")
-    assert beats(a)[-1].unreached == ()
     b.start()
     stage.pass_ms(SETTLED_MS)
     assert (row(a, "b").state, status(a).warning_codes) == ("suspect", ("one_way_link",))
@@ -231,9 +232,7 @@ def test_a_killed_member_is_dead_at_once_although_a_witness_has_a_later_heartbea
     assert row(a, "b").state == "dead"
 
 
-def test_a_link_that_breaks_is_a_warning_at_once_and_only_its_ends_are_sighted() -> (
-    None
-):
+def test_a_link_that_breaks_is_a_warning_at_once_and_only_its_ends_are_sighted() -> None:
     stage = Stage()
     hub, a, *_ = stage.found("hub", "a", "b", "c")
     cut(stage, "a", "b")
@@ -242,16 +241,22 @@ def test_a_link_that_breaks_is_a_warning_at_once_and_only_its_ends_are_sighted()
     assert [it.name for it in beats(hub)[-1].sightings] == ["a", "b"]
 
 
-def test_a_node_that_has_not_withdrawn_its_goodbye_yet_is_not_listed_as_left(monkeypatch) -> None:
+@pytest.mark.parametrize("is_goodbye_heard", [False, True])
+def test_a_node_that_has_returned_is_suspect_even_before_it_withdraws_its_goodbye(
+    monkeypatch, is_goodbye_heard: bool
+) -> None:
     stage = met_before(1)
     a, b = stage.boxes["a"], stage.boxes["b"]
+    if is_goodbye_heard:
+        stage.heal()
     stage.pass_ms(3_000)
     b.submit(Leave())
     stage.pass_ms(5_000)
     assert row(a, "b").state == "left"
     monkeypatch.setattr(OwnGoodbye, "tick", lambda *_: None)
+    cut(stage, "a", "b")
     b.start()
-    stage.pass_ms(5_000)
+    stage.pass_ms(1_500)
     assert row(a, "b").state == "suspect"
 
 
