@@ -73,5 +73,5 @@ class Monitoring:
             shared, equipment.exchange, faults, readiness.is_ready, members.is_cut_off, now
         )
         self.waits = Waits(
-            shared, expected, rows, readiness.is_synced, readiness.is_ready, journal_sync.pull.state
+            shared, rows, readiness.is_synced, readiness.is_ready, journal_sync.pull.state
         )

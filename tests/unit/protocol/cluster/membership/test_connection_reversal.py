@@ -143,7 +143,8 @@ def test_lanes_that_only_dial_out_need_no_link_to_each_other(have_met: bool) -> 
     stage.pass_ms(CONNECT_MS + 5_000)
     for box in (office, *lanes):
         assert (dict(status(box).members)["alive"], status(box).warnings) == (3, ())
-        handle = box.submit(WaitFor((Condition("members", 3, False),)))
+        linked = Condition("members", 3 if box is office else 2, False)
+        handle = box.submit(WaitFor((linked,)))
         stage.pass_ms(300)
         assert box.answer(handle).met
 
