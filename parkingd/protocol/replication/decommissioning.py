@@ -44,7 +44,8 @@ class Decommissioning:
         ]
         is_alive = name == shared.settings.name or (member is not None and member.state is ALIVE)
         if not is_alive and name in shared.heard_by_others:
-            is_alive, gone = True, []  # This node cannot tell which replica id is the current one.
+            # No message names the member's current replica id here, so its latest join does.
+            is_alive, gone = True, list(filter(state.metadata.is_superseded, gone))
         if gone:
             dots = tuple(self._set_waited_for(replica, False, now) for replica in gone)
             text = f"{name} is no longer waited for"

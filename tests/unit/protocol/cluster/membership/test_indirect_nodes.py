@@ -210,7 +210,24 @@ def test_a_witness_that_thins_its_heartbeats_keeps_the_node_alive_between_them()
 def test_a_node_that_others_hear_cannot_be_forgotten(history) -> None:
     stage = history(1)
     stage.pass_ms(6_000)
-    assert stage.boxes["a"].ask(ForgetMember("b"), Failure).code is ErrorCode.MEMBER_ALIVE
+    a, b = stage.boxes["a"], stage.boxes["b"]
+    assert a.ask(ForgetMember("b"), Failure).code is ErrorCode.MEMBER_ALIVE
+    b.submit(Leave())  # The hint of the refusal.
+    stage.pass_ms(3_000)
+    a.ask(ForgetMember("b"), Change)
+    assert a.node.state.metadata.is_forgotten(b.replica)
+
+
+def test_only_the_lost_disk_of_a_node_that_others_hear_is_forgotten() -> None:
+    stage = met_before(1)
+    a, old = stage.boxes["a"], stage.boxes["b"]
+    old.stop()
+    new = stage.box("b", 9)
+    new.address = old.address
+    new.start(knows=["hub"], has_peers=True)
+    stage.pass_ms(8_000)
+    assert "stays a member" in a.ask(ForgetMember("b"), Change).what
+    assert [a.node.state.metadata.is_forgotten(it.replica) for it in (old, new)] == [True, False]
 
 
 def test_an_ephemeral_node_that_others_hear_is_not_forgotten() -> None:
