@@ -197,11 +197,15 @@ def _multicast(readings: Readings, *, is_alone: bool) -> Results:
 
 def _versions(readings: Readings) -> Results:
     members = readings["members"]["items"]
-    # A member that only others hear has no version here.
+    running = [it for it in members if it["state"] in ("alive", "suspect")]
     versions = {
-        it["name"]: it["version"] for it in members if it["state"] == "alive" and it["version"]
+        it["name"]: it["version"] for it in running if it["state"] == "alive" and it["version"]
     }
-    if set(versions.values()) == {__version__}:
+    unheard = ", ".join(it["name"] for it in running if not it["version"])
+    if set(versions.values()) == {__version__} and unheard:
+        text = f"the nodes that this one hears have {__version__}; it has not heard {unheard}"
+        yield UNKNOWN, "unheard_version", text, "Run this check on a node that hears all others."
+    elif set(versions.values()) == {__version__}:
         yield _ok(f"all running nodes have {__version__}")
     else:
         listed = ", ".join(f"{name} has {version}" for name, version in versions.items())

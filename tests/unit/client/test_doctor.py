@@ -92,10 +92,15 @@ def test_a_member_that_only_others_hear_is_not_reported_as_down() -> None:
     )
 
 
-def test_a_member_whose_version_is_unknown_needs_no_upgrade() -> None:
-    versions = {"gary": __version__, "joe": ""}
-    items = [{"name": name, "state": "alive", "version": it} for name, it in versions.items()]
-    assert [state for state, _ in found("versions", members={"items": items})] == ["ok"]
+@pytest.mark.parametrize(
+    ("state", "finding"), [("alive", "unknown"), ("suspect", "unknown"), ("dead", "ok")]
+)
+def test_the_version_of_a_running_member_that_was_never_heard_is_unknown(
+    state: str, finding: str
+) -> None:
+    items = [{"name": "gary", "state": "alive", "version": __version__}]
+    items += [{"name": "joe", "state": state, "version": ""}]
+    assert [it for it, _ in found("versions", members={"items": items})] == [finding]
 
 
 def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:
