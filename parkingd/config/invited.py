@@ -7,8 +7,7 @@ from typing import Final
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT, OPTIONS
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
-from parkingd.peers.discovery.addresses import is_loopback
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.messages import Address, is_loopback
 
 SHARED_KEYS: Final = ("api", "office", "ops", "admission", "etcd", "journal_days")
 """The settings that should be equal on all machines of a car park."""

@@ -15,11 +15,11 @@ from parkingd.cli.text.times import duration_s
 from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.peers.discovery.addresses import is_ip_address, is_loopback
+from parkingd.peers.discovery.addresses import is_ip_address
 from parkingd.peers.discovery.static import system_lookup
 from parkingd.peers.secrets.invitation import joining_command, peer_address
 from parkingd.protocol.api.commands import INVITATION_S_MAX
-from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.protocol.wire.messages import Address, host_and_port, is_loopback
 from parkingd.system.rundir import SYSTEM_DIR, check_name
 from parkingd.system.service import has_service
 

@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX
+from parkingd.protocol.wire.messages import is_loopback
 
 LOOPBACK: Final = "127.0.0.1"
 
@@ -156,11 +157,6 @@ def is_ip_address(host: str) -> bool:
 def valid_name(name: str) -> bool:
     """Whether this is a valid node or cluster name: 1-63 of A-Za-z0-9._-, alphanumeric first."""
     return _NAME.fullmatch(name) is not None
-
-
-def is_loopback(host: str) -> bool:
-    """Whether ``host`` is a loopback IP address."""
-    return ipaddress.ip_address(host).is_loopback
 
 
 def holds(address: str) -> bool:

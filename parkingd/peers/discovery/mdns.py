@@ -32,14 +32,13 @@ from parkingd.peers.discovery.addresses import (
     LOOPBACK,
     OwnNetwork,
     dialable,
-    is_loopback,
     nearest_first,
     with_zone_name,
 )
 from parkingd.peers.discovery.announcement import Announcement
 from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.messages import Address, is_loopback
 
 SERVICE_TYPE: Final = "_parkingd._tcp.local."
 

@@ -13,8 +13,8 @@ from http import HTTPStatus
 from typing import Final, Protocol
 
 from parkingd.core.lot.registers import HostAddresses
-from parkingd.peers.discovery.addresses import is_loopback
 from parkingd.protocol.api.facts import Fact, KeepalivedAsked
+from parkingd.protocol.wire.messages import is_loopback
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request, Response
 

@@ -22,11 +22,10 @@ from parkingd.core.lot.access import Grant
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.documents.document_values import Document
-from parkingd.peers.discovery.addresses import is_loopback
 from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.messages import Address, is_loopback
 from parkingd.web.api.answers import Answers, document, wrong_role
 from parkingd.web.api.body_limits import body_bytes_max
 from parkingd.web.api.camera_contacts import CameraContacts

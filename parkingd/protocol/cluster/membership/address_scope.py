@@ -7,10 +7,7 @@ at which address it reaches that machine.
 
 from __future__ import annotations
 
-
-def is_loopback(host: str) -> bool:
-    """Whether this host, in its canonical form, is a loopback address."""
-    return host.startswith("127.") or host == "::1"
+from parkingd.protocol.wire.messages import is_loopback
 
 
 def host_seen_from_here(host: str, sender_host: str) -> str | None:

@@ -19,7 +19,7 @@ from parkingd.protocol.api.effects import (
 )
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.cluster.membership.address_book import AddressBook
-from parkingd.protocol.cluster.membership.address_scope import host_seen_from_here, is_loopback
+from parkingd.protocol.cluster.membership.address_scope import host_seen_from_here
 from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.cluster.membership.connection_reversal import REDIAL_MS, ConnectionReversal
 from parkingd.protocol.cluster.membership.first_contact import FirstContact
@@ -38,6 +38,7 @@ from parkingd.protocol.wire.messages import (
     Route,
     Sender,
     host_and_port,
+    is_loopback,
 )
 from parkingd.protocol.wire.refusals import NameTaken, refusal_of
 
