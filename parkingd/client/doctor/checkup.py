@@ -197,11 +197,10 @@ def _multicast(readings: Readings, *, is_alone: bool) -> Results:
 
 def _versions(readings: Readings) -> Results:
     members = readings["members"]["items"]
-    running = [it for it in members if it["state"] in ("alive", "suspect")]
-    versions = {
-        it["name"]: it["version"] for it in running if it["state"] == "alive" and it["version"]
-    }
-    unheard = ", ".join(it["name"] for it in running if not it["version"])
+    known = [it for it in members if it["version"]]
+    versions = {it["name"]: it["version"] for it in known if it["state"] == "alive"}
+    running = (it for it in members if it["state"] in ("alive", "suspect"))
+    unheard = ", ".join(it["name"] for it in running if it not in known)
     if set(versions.values()) == {__version__} and unheard:
         text = f"the nodes that this one hears have {__version__}; it has not heard {unheard}"
         yield UNKNOWN, "unheard_version", text, "Run this check on a node that hears all others."

@@ -45,3 +45,29 @@ def test_a_gossiped_address_is_dialled_as_it_is_valid_here(
     dave.receive(larry.sender(Route(b"larry/1", sender_host)), hello)
     learned = [it for it in candidates(dave) if it.endswith(":7746")]
     assert learned == ([] if dialled is None else [str(Address(dialled, 7746))])
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_shared"),
+    [
+        ("10.7.0.1", "10.7.0.1", False),
+        ("127.0.0.1", OWN_HOST, False),
+        ("127.0.0.1", "10.7.0.1", True),
+        ("10.7.0.1", "127.0.0.1", True),
+    ],
+)
+def test_a_replica_id_is_shared_only_if_it_returns_on_another_machine(
+    before: str, after: str, is_shared: bool
+) -> None:
+    stage = Stage()
+    larry, dave = stage.found("larry", "dave")
+    hello = larry.has_sent(Hello)[0]._replace(answer=False)
+    stage.partition("larry")
+    stage.pass_ms(3_000)
+    dave.observe(OwnAddressChanged(f"{OWN_HOST}:7744"))
+    dave.receive(larry.sender(Route(b"larry/1", before)), hello)
+    stage.pass_ms(3_000)
+    larry.start()
+    dave.sent.clear()
+    dave.receive(larry.sender(Route(b"larry/2", after)), hello._replace(process=hello.process + 1))
+    assert [it.is_id_shared for it in dave.has_sent(Hello) if it.answer] == [is_shared]
