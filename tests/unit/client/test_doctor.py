@@ -101,6 +101,8 @@ def test_the_version_of_a_running_member_that_was_never_heard_is_unknown(
     items = [{"name": "gary", "state": "alive", "version": __version__}]
     items += [{"name": "joe", "state": state, "version": ""}]
     assert [it for it, _ in found("versions", members={"items": items})] == [finding]
+    items += [{"name": "diane", "state": "alive", "version": "0.7.0"}]
+    assert found("versions", members={"items": items}) == [("note", "mixed_versions")]
 
 
 def test_a_stopped_member_and_a_camera_without_a_node_are_faults() -> None:

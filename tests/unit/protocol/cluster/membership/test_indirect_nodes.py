@@ -286,3 +286,19 @@ def test_the_claim_of_an_earlier_incarnation_does_not_count_as_served(monkeypatc
     stage.pass_ms(6_000)
     assert row(a, "b").state == "suspect"
     assert set(status(a).gates_unowned) == gates
+
+
+def test_the_gates_of_a_node_that_has_died_behind_a_broken_link_are_not_served(monkeypatch) -> None:
+    stage = never_met(6)
+    stage.pass_ms(SETTLED_MS)
+    a, b = stage.boxes["a"], stage.boxes["b"]
+    gates = serves(b)
+    assert gates
+    monkeypatch.setattr(GateOwnership, "_rebalance", lambda *_: None)
+    b.stop()
+    stage.pass_ms(3_000)
+    assert set(status(a).gates_unowned) == gates
+    stage.pass_ms(5_000)
+    first = len(beats(a))
+    stage.pass_ms(10_000)
+    assert not any(it.sightings for it in beats(a)[first:] + beats(stage.boxes["hub"])[-4:])

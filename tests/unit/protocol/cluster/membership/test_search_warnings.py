@@ -9,7 +9,7 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.members import ALIVE
-from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotTrailer
+from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotHeader, SnapshotTrailer
 from tests.support.scripted import PORT, Box, Stage
 from tests.support.watching import candidates, state, status, warns
 
@@ -235,13 +235,18 @@ def test_a_repeatedly_failing_handshake_is_reported() -> None:
     assert warns(a, WarningKind.PEER_REJECTED, names="10.9.9.9:7744")
 
 
-@pytest.mark.slow
-def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_stalls() -> None:
+def a_node_with_a_trimmed_log() -> tuple[Stage, Box]:
     stage = Stage()
     (a,) = stage.found("a", log_events_max=1)
     for number in range(9):
         a.track(f"CAR{number}")
     stage.pass_ms(2_000)
+    return stage, a
+
+
+@pytest.mark.slow
+def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_stalls() -> None:
+    stage, _ = a_node_with_a_trimmed_log()
     stage.holds = (SnapshotChunk, SnapshotTrailer)
     b = stage.box("b", 2).start(knows=["a"])
     stage.pass_ms(3_000)
@@ -261,11 +266,7 @@ def test_a_network_that_drops_large_packets_causes_a_warning_while_the_snapshot_
 @pytest.mark.parametrize("has_chunk_arrived", [False, True])
 def test_the_stall_of_a_snapshot_adds_up_over_broken_connections(has_chunk_arrived: bool) -> None:
     """A connection that loses a large packet times out sooner than one transfer would warn."""
-    stage = Stage()
-    (a,) = stage.found("a", log_events_max=1)
-    for number in range(9):
-        a.track(f"CAR{number}")
-    stage.pass_ms(2_000)
+    stage, a = a_node_with_a_trimmed_log()
     stage.holds = (SnapshotChunk, SnapshotTrailer)
     b = stage.box("b", 2).start(knows=["a"])
     for attempt in range(2):
@@ -278,3 +279,14 @@ def test_the_stall_of_a_snapshot_adds_up_over_broken_connections(has_chunk_arriv
         stage.pass_ms(500)
     assert b.node.counters["snapshots_dropped"] >= 2
     assert warns(b, WarningKind.SNAPSHOT_STALLED) is not has_chunk_arrived
+
+
+def test_the_wait_for_the_header_of_a_snapshot_is_no_stall() -> None:
+    stage, _ = a_node_with_a_trimmed_log()
+    stage.holds = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(5_000)
+    assert b.node.counters["snapshots_dropped"]
+    stage.release(SnapshotChunk, SnapshotTrailer)
+    stage.pass_ms(2_000)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)
