@@ -290,3 +290,12 @@ def test_the_wait_for_the_header_of_a_snapshot_is_no_stall() -> None:
     stage.release(SnapshotChunk, SnapshotTrailer)
     stage.pass_ms(2_000)
     assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+
+
+def test_a_late_result_of_a_probe_adds_no_address_and_does_not_hide_this_node() -> None:
+    stage = Stage()
+    a = stage.box("a", 1).start(knows=["a"])
+    stage.pass_ms(1_000)
+    for address in (ELSEWHERE, a.address):
+        a.observe(ConnectionFailed(address, LinkFailure.OTHER_COOKIE))
+    assert candidates(a) == {str(a.address): "self"}
