@@ -267,6 +267,8 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
                 lines = [line for line in response.out.splitlines() if "LOGGED" in line]
                 assert lines, response
                 response = response._replace(out="\n".join(lines))
+            if '"decision": "denied"' in response.out and "office" in ASKED_OF[version]:
+                wait_for_denial(first, typed[1])
             said[f"{number}. {words}"] = response
     forms = {words: form_of(response) for words, response in said.items()}
     for words, form in forms.items():
@@ -294,6 +296,13 @@ def two_with_a_conflict(cluster: Cluster, command: Sequence[str]) -> tuple[Daemo
     first = cluster.start("first", command=command)
     shared_out([first, second], GATES)
     return first, second
+
+
+def wait_for_denial(daemon: Daemon, plate: str) -> None:
+    """Wait until this daemon has the line of a denial, on which `office` and `gate dismiss` depend.
+    The owner of the gate responds first, and pushes the line only after its own commit."""
+    words = ("log", "--shared", "--type", "denied", "--plate", plate)
+    until(lambda: plate in daemon.ctl(*words).out, f"{daemon.name} has the denial of {plate}")
 
 
 def states(daemon: Daemon) -> list[str]:
