@@ -38,6 +38,7 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
     ("exact", 390416016): "the driver leaves on the denial, before the copy is admitted",
     ("storm", 390415940): "a second reading shares a pulse, and a hung disk fails its response",
     ("storm", 390415981): "a stranded driver's plate is read again in Cyrillic letters",
+    ("site", 3379, "broken-links,crowds,restarts"): "a timed opening ends within a node's turn",
     ("storm", 15): "one plate is inside both with and without its region",
 }
 """Seed -> the rare state that it reached."""
