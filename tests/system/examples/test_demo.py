@@ -174,9 +174,13 @@ def test_barriers_open_while_a_node_is_dead() -> None:
             for request, enters in enumerate((True, False)):
                 car = Movement("KAPI314", enters, 1 + request, 0, bytes([request + 1]) * 16)
                 assert lanes.move(car)["barrier"] == "opened"
-            assert lanes.pulses == lanes.pulses_without_one >= 2
-            cameras = lanes.call(lanes.running[0], "cameras", {})["items"]
-            assert any(each["state"] == "ok" for each in cameras)
+
+            def camera_states() -> list[str]:
+                return [it["state"] for it in lanes.call(lanes.running[0], "cameras", {})["items"]]
+
+            # `move` returns with the first response, while the other node may still be at work.
+            until(lambda: lanes.pulses == lanes.pulses_without_one >= 2, "both cars have a pulse")
+            until(lambda: camera_states()[:2] == ["ok", "ok"], "both cameras are heard")
 
 
 def test_keys_isolate_freeze_and_kill_a_node_and_the_dashboard_outlives_its_own() -> None:
