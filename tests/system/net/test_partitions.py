@@ -152,6 +152,8 @@ def test_with_fair_shares_a_partition_overbooks_by_one_car_an_owner_at_most(lab)
     gary.read("set", "apart", "share")
     shared_out(lab.all(), GATES)
     agree(lab.all())
+    # A share is computed from the heartbeats that follow the setting, and no command shows it yet.
+    time.sleep(1.0)
     lab.cut(["gary"], ["diane", "joe"])
     with ThreadPoolExecutor() as pool:
         sides = [
