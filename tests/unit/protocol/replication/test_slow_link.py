@@ -131,6 +131,7 @@ def test_a_full_frame_is_resent_only_after_a_slow_link_could_have_carried_it(kin
     b.pause()
     stage.pass_ms(3_000)
     assert events_sent(stage, a, request) == 0
+    assert not stage.waiting(Delta)
     stage.pass_ms(3_200)
     assert events_sent(stage, a, request) == sent
 
