@@ -39,6 +39,13 @@ def assert_all_gates_contested(daemon: Daemon) -> None:
     assert sorted(json.loads(line)["gate"] for line in lines()) == list(range(1, GATES + 1))
 
 
+def has_heard_all_since(daemon: Daemon, since_s: float) -> bool:
+    """Whether the daemon has heard every other member since this monotonic time."""
+    elapsed_s = time.monotonic() - since_s
+    others = [it for it in daemon.read("members")["items"] if it["name"] != daemon.name]
+    return all(it["last_heard_s"] < elapsed_s for it in others)
+
+
 def test_both_sides_of_a_partition_serve_and_no_car_is_lost_when_it_heals(
     lab: NetLab,
 ) -> None:
@@ -152,8 +159,9 @@ def test_with_fair_shares_a_partition_overbooks_by_one_car_an_owner_at_most(lab)
     gary.read("set", "apart", "share")
     shared_out(lab.all(), GATES)
     agree(lab.all())
-    # A share is computed from the heartbeats that follow the setting, and no command shows it yet.
-    time.sleep(1.0)
+    # A node computes a member's share from the heartbeats that follow the setting.
+    after_heartbeats_s = time.monotonic() + 0.5
+    until(lambda: has_heard_all_since(gary, after_heartbeats_s), "gary has heard both again")
     lab.cut(["gary"], ["diane", "joe"])
     with ThreadPoolExecutor() as pool:
         sides = [
