@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from hashlib import blake2b
+
 from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import ImportResult
@@ -20,9 +22,12 @@ CARS = 2 * CHUNK_RECORDS_MAX + 10
 
 
 def import_many(box: Box, count: int, first: int = 1) -> None:
+    """Import cars with hashed request ids, which compress as badly as real ones."""
     for start in range(first, first + count, IMPORT_ROWS_MAX):
         rows = tuple(
-            ImportRow(number, f"KA{number}", 1, None, number.to_bytes(16, "big"))
+            ImportRow(
+                number, f"KA{number}", 1, None, blake2b(b"%d" % number, digest_size=16).digest()
+            )
             for number in range(start, min(start + IMPORT_ROWS_MAX, first + count))
         )
         assert box.ask(ImportRows(rows), ImportResult).accepted == len(rows)

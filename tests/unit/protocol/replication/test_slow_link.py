@@ -2,17 +2,11 @@
 
 from __future__ import annotations
 
-import random
-from functools import partial
-
 import pytest
 
 from parkingd.core.time.causal import CausalContext
-from parkingd.protocol.api.commands import ImportRows
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import ImportResult
 from parkingd.protocol.context.node_context import to_wire
-from parkingd.protocol.values.limits import IMPORT_ROWS_MAX, ORIGINS_MAX
+from parkingd.protocol.values.limits import ORIGINS_MAX
 from parkingd.protocol.wire.messages import (
     Delta,
     Message,
@@ -24,19 +18,11 @@ from parkingd.protocol.wire.messages import (
     Want,
 )
 from tests.support.scripted import Box, Packet, Stage
-from tests.unit.protocol.replication.joiner import a_joiner, deliver
+from tests.unit.protocol.replication.joiner import a_joiner, deliver, import_many
 
 CARS = 4_000
 STEP_MS = 20
 FULL_CONTEXT = to_wire(CausalContext(dict.fromkeys(range(100, 100 + ORIGINS_MAX), 1)))
-
-
-def import_cars(box: Box) -> None:
-    """Import cars with random request ids, which compress as badly as real ones."""
-    request_id = partial(random.Random(0).randbytes, 16)
-    rows = [ImportRow(n, f"KA{n}", 1, None, request_id()) for n in range(1, CARS + 1)]
-    for start in range(0, CARS, IMPORT_ROWS_MAX):
-        box.ask(ImportRows(tuple(rows[start : start + IMPORT_ROWS_MAX])), ImportResult)
 
 
 class SlowLink:
@@ -80,7 +66,7 @@ def test_a_new_node_gets_the_record(kbit_s: int, seconds: int) -> None:
     a = stage.box("a", 1, spaces=100_000).start()
     while a.node.lot is None:  # Only a lot that has just been founded has every event in its log.
         stage.pass_ms(STEP_MS)
-    import_cars(a)
+    import_many(a, CARS)
     link = SlowLink(stage, a, kbit_s)
     new = stage.box("new", 9).start(knows=["a"])
     link.run(seconds * 1_000)
@@ -93,7 +79,7 @@ def test_a_member_catches_up_after_its_restart(kbit_s: int, seconds: int) -> Non
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100_000)
     b.stop()
-    import_cars(a)
+    import_many(a, CARS)
     link = SlowLink(stage, a, kbit_s)
     b.start(knows=["a"])
     link.run(seconds * 1_000)
@@ -108,7 +94,7 @@ def behind_with_a_request(kind: type[Message]) -> tuple[Stage, Box, Box, Packet]
     stage = Stage()
     a, b = stage.found("a", "b", spaces=100_000)
     stage.holds = (Delta, Pull, Want)
-    import_cars(a)
+    import_many(a, CARS)
     stage.pass_ms(2_500)
     request = stage.waiting(kind, a)[-1]
     stage.auto_deliver = False
