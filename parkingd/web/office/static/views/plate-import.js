@@ -1,7 +1,7 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
-import { change, post, RequestError } from "../api/client.js";
-import { run, showError, showRemarks } from "../app/actions.js";
+import { post, RequestError } from "../api/client.js";
+import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { state, update } from "../app/state.js";
 import { errorText, remarkOf, remarks, remarksIn } from "../text/problems.js";
@@ -20,6 +20,7 @@ import {
   takeAnswer,
 } from "./import-answers.js";
 import { forget, recall, remember, remembersAny } from "./import-memory.js";
+import { SHOWN, send } from "./import-requests.js";
 import { changesView, leftOutView } from "./plate-changes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
@@ -27,22 +28,6 @@ import { changesView, leftOutView } from "./plate-changes.js";
 /** @typedef {{name: string, file: string}} Upload The content is in base64. */
 
 const FILE_BYTES_MAX = 1024 * 1024;
-/** This many of the longest rows, and all periods of one more plate, fit into one request. */
-const BATCH_ROWS = 30;
-/** The preview has shown these warnings in its own way. */
-const SHOWN = [
-  "unused_columns",
-  "column_in_doubt",
-  "word_unused",
-  "schedule_zone",
-  "denial_lifted",
-  "access_shortened",
-  "also_removed",
-  "details_replaced",
-  "dates_changed",
-];
-/** Only the preview gives this warning correctly, because a batch lacks the rest of the file. */
-const OF_WHOLE_FILE = "holder_has_others";
 
 export function openImportDialog() {
   /** @type {File | undefined} */
@@ -241,56 +226,4 @@ function resultView(preview) {
     leftOutView(preview.left_out.filter((row) => remarkOf(row).code !== "no_car")),
     changesView(preview),
   ];
-}
-
-/**
- * The rows of each request. All periods of one plate are in the same request.
- * @param {ListPreview["items"]} periods
- */
-function batchesOf(periods) {
-  const batches = [];
-  /** @type {ListPreview["items"]} */
-  let rows = [];
-  for (const [index, period] of periods.entries()) {
-    rows.push(period);
-    if (rows.length >= BATCH_ROWS && periods[index + 1]?.plate !== period.plate) {
-      batches.push(rows);
-      rows = [];
-    }
-  }
-  if (rows.length > 0) batches.push(rows);
-  return batches;
-}
-
-/**
- * Sends an import. After a failure the whole import can be repeated: unchanged entries are skipped.
- * @param {ListPreview} preview
- * @param {(done: number) => boolean} goesOn Asked before each request.
- */
-async function send({ items, changes, removals, unchanged }, goesOn) {
-  const inFile = new Set(items.map((item) => item.plate));
-  const changed = new Set(changes.map((it) => it.plate));
-  const writes = items.filter(({ plate }) => changed.has(plate));
-  const dropped = new Set([...changed].filter((plate) => !inFile.has(plate)));
-  const total = { accepted: 0, removed: 0, unchanged };
-  const warnings = new Map();
-  const requests = removals.map((removal) => async () => {
-    await change("list_remove", removal);
-    if (dropped.delete(removal.plate)) total.removed += 1;
-  });
-  for (const rows of batchesOf(writes)) {
-    requests.push(async () => {
-      const answer = await post("list_rows", { rows });
-      const saved = new Set(rows.map((row) => row.plate));
-      for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
-      total.accepted += saved.size;
-      for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
-        if (![...SHOWN, OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
-    });
-  }
-  for (const request of requests) {
-    if (!goesOn(total.accepted + total.removed)) return showError(t("import.stopped", total));
-    await request();
-  }
-  showRemarks(t("import.done", total), [...warnings.values()].slice(0, 8));
 }

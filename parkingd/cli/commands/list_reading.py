@@ -1,0 +1,58 @@
+"""Shows how ``list import`` has read its file."""
+
+from __future__ import annotations
+
+from parkingd.cli.session.ctl_session import Session
+from parkingd.cli.text.error_text import message
+from parkingd.cli.text.times import local_time
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.lists.choices import JOINED, column_flag
+from parkingd.formats.lists.known_list import KnownList, PlateRow
+
+
+def show_reading(session: Session, known: KnownList, warnings: list[str]) -> None:
+    """Print to standard error how the file was read, and the warnings of the import."""
+    _print_format(session, known)
+    session.warn(warnings, _column_hints(known), is_whole=True)
+
+
+def understood(known: KnownList) -> Document:
+    """How the file was read, for the JSON output."""
+    return {"form": known.form, "columns": known.columns, "unused": list(known.unused)}
+
+
+def _column_hints(known: KnownList) -> list[str]:
+    """The hint for the warning about unused columns: the flags that would read those columns."""
+    if known.advice:
+        return ["; ".join(known.advice)]
+    flags = [column_flag(field, "COLUMN") for field in JOINED if field not in known.columns]
+    return (
+        [f"to keep a name or a note, add {' or '.join(flags)}"] if known.offered and flags else []
+    )
+
+
+def _print_format(session: Session, known: KnownList) -> None:
+    """Print the detected format and the first row."""
+    rows = known.rows
+    count = "1 row" if len(rows) == 1 else f"{len(rows)} rows"
+    if denied := sum(1 for row in rows if isinstance(row, PlateRow) and row.is_denied):
+        count += f" ({denied} denied)"
+    if known.without_car:
+        count += f", {len(known.without_car)} without a car"
+    lines = [f"{session.args.file}: {count}, {known.form}"]
+    if known.columns:
+        lines.append(", ".join(f"{what} from {name!r}" for what, name in known.columns.items()))
+    first = next((row for row in rows if isinstance(row, PlateRow)), None)
+    if first is not None:
+        entry = f"line {first.line}: {first.plate} " + (
+            "is denied" if first.is_denied else "is known"
+        )
+        entry += f", in group {first.group}" if first.group else ""
+        if first.until_ms is not None:
+            entry += f", until {local_time(rfc3339(first.until_ms))}"
+        if first.terms.from_ms is not None:
+            entry += f", from {local_time(rfc3339(first.terms.from_ms))}"
+        entry += f", {first.terms.schedule}" if first.terms.is_weekly else ""
+        entry += f", with the permit {first.terms.permit}" if first.terms.permit else ""
+        lines.append(entry)
+    print("\n  ".join(map(message, lines)), file=session.err, flush=True)
