@@ -330,6 +330,7 @@ class LaterPeriod:
     zone: str
     permit: str
     holder: str
+    block_source: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -359,6 +360,7 @@ class ListedPlate:
     zone: str = ""
     permit: str = ""
     holder: str = ""
+    block_source: str | None = None
     later: tuple[LaterPeriod, ...] = ()
     parts: tuple[LaterPeriod, ...] | None = None
     bookings: tuple[Booking, ...] | None = None

@@ -5,7 +5,10 @@ Importing is idempotent: a plate whose entry is unchanged is skipped.
 
 from __future__ import annotations
 
+import re
 import time
+from collections.abc import Iterable
+from typing import Final, TypeAlias
 
 from parkingd.cli.commands.list_reading import show_reading, understood
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
@@ -18,13 +21,24 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.lists.choices import KNOWN_PLATES
-from parkingd.formats.lists.import_rows import ROW_BYTES, SentRow, in_batches, listed_row, texts_of
+from parkingd.formats.lists.import_rows import ROW_BYTES, SentRow, in_batches, texts_of
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
-from parkingd.formats.lists.known_plan import ImportPlan, PlannedPlate
+from parkingd.formats.lists.known_plan import ImportPlan
+from parkingd.formats.lists.known_removals import Removal
+from parkingd.formats.lists.planned_plate import PlannedPlate
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.source_file import open_file, size_of
 from parkingd.protocol.api.json_forms import remarks_of
 from parkingd.protocol.api.outcomes import ErrorCode
+
+_PlateRows: TypeAlias = tuple[PlannedPlate, list[SentRow]]
+
+_BEFORE_0_8: Final = re.compile(r"0\.[0-7]\.")
+"""Matches the versions that know neither the source of a block nor an exact removal. A removal that
+is not exact would also delete a new row, so it must come first."""
+_REMOVALS_OMITTED: Final = Coded(
+    "the removals were omitted, because the node has refused some rows", "nothing_removed"
+)
 
 
 def import_list(session: Session, flags: PlateRow) -> int:
@@ -66,7 +80,7 @@ def import_list(session: Session, flags: PlateRow) -> int:
     if given.dry_run:
         tally.readable = sum(len(it.lines) for it in plan.writes)
     elif trouble is None:
-        trouble = _remove_all(session, plan) or _send_all(session, plan, tally)
+        trouble = _apply(session, plan, tally)
     body = tally.body()
     if session.wants_json:
         body |= summary
@@ -78,26 +92,46 @@ def import_list(session: Session, flags: PlateRow) -> int:
     return summarise(session, tally, body, trouble, phrases)
 
 
-def _remove_all(session: Session, plan: ImportPlan) -> Trouble | None:
-    for plate, period_ms in plan.removals:
-        period = {} if period_ms is None else {"period_ms": period_ms}
-        answer = session.call_batch("list_remove", {"plate": plate, **period})
+def _apply(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
+    """Send the requests of the plan. Returns the error that stopped the import, if any."""
+    daemon = session.call_batch("version", {})
+    if isinstance(daemon, Trouble):
+        return daemon
+    writes, (early, late) = plan.writes, plan.removals
+    if _BEFORE_0_8.match(daemon["version"]):
+        writes = [it._replace(after=[period.visible for period in it.after]) for it in writes]
+        early = [it._replace(is_exact=False) for it in early + [it for it in late if it.is_exact]]
+        late = [it for it in late if not it.is_exact]
+    plates = ((it, plan.rows_of(it)) for it in writes)
+    failed_count = tally.failed_count
+    periods_max = max((len(it.after) for it in writes), default=1)
+    if trouble := _remove(session, early) or _send(session, plates, periods_max, tally):
+        return trouble
+    if late and tally.failed_count > failed_count:
+        tally.warn(_REMOVALS_OMITTED)
+        return None
+    return _remove(session, late)
+
+
+def _remove(session: Session, removals: list[Removal]) -> Trouble | None:
+    for plate, period_ms, is_exact in removals:
+        args = {"plate": plate, "period_ms": period_ms, "exact": is_exact}
+        answer = session.call_batch("list_remove", {name: it for name, it in args.items() if it})
         if isinstance(answer, Trouble) and answer.code != ErrorCode.NOT_LISTED:
             return answer
     return None
 
 
-def _send_all(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
-    """Send the plates in batches, with all periods of a plate in one request. Returns the error
-    that stopped the import, if any."""
+def _send(
+    session: Session, plates: Iterable[_PlateRows], periods_max: int, tally: Tally
+) -> Trouble | None:
+    """Send the plates in batches, with all periods of a plate in one request."""
 
-    def size_text(plate: tuple[PlannedPlate, list[SentRow]]) -> str:
+    def size_text(plate: _PlateRows) -> str:
         """A text that is as long as the encoded rows of this plate."""
         _, rows = plate
         return (" " * ROW_BYTES).join(map(texts_of, rows))
 
-    plates = ((planned, _wire_rows(plan, planned)) for planned in plan.writes)
-    periods_max = max((len(planned.after) for planned in plan.writes), default=1)
     for batch in in_batches(plates, size_text, periods_max):
         answer = session.call_batch(
             "list_rows", {"rows": [row for _, rows in batch for row in rows]}
@@ -138,17 +172,3 @@ def _beyond_plan(answer: Document) -> list[str]:
     coded = {it["text"]: Coded(it["text"], it["code"], **it["values"]) for it in answer["remarks"]}
     found = (coded.get(it, it) for it in warnings)
     return [it for it in found if code_of(it) not in codes]
-
-
-def _wire_rows(plan: ImportPlan, planned: PlannedPlate) -> list[SentRow]:
-    """The rows of `list_rows` for one plate, one for each period. Several periods are sent in the
-    long form of a row, so that version 0.3.0 refuses them. That version would accept rows of the
-    short form, but keep only the last period."""
-    line, plate = planned.lines[0], planned.plate
-    periods = [it._replace(zone=it.zone and plan.stored_zone(it.zone)) for it in planned.after]
-    if len(periods) > 1:
-        return [(line, plate, *period.known_values) for period in periods]
-    return [
-        listed_row(line, plate, it.is_denied, it.until_ms, it.group, it.reason, it.terms)
-        for it in periods
-    ]

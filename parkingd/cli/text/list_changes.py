@@ -38,4 +38,4 @@ def _difference(before: list[Document], after: list[Document]) -> str:
         is_unset = {old, new} == {"", "none"}  # An added or removed plate lacks this field.
         if old != new and not is_unset:
             parts.append(f"{field} {' -> '.join(filter(None, (old, new)))}")
-    return ", ".join(parts)
+    return ", ".join(parts) or "the block is now explicit, so no flag's word lifts it"

@@ -25,6 +25,10 @@ NEVER_MS: Final = 2**63
 Span: TypeAlias = tuple[int, int]
 """A start and an end, in the form of `Ticket.start` and `Ticket.end`."""
 
+EXPLICIT: Final = "explicit"
+BY_WORD: Final = "word"
+"""The values of `Ticket.block_source`."""
+
 NEVER_VALID: Final = Coded("the entry would expire before it begins", "never_valid")
 
 _SPAN: Final = frozenset({"from_ms", "until_ms"})
@@ -45,6 +49,7 @@ class Ticket(NamedTuple):
     permit: str = ""
     holder: str = ""
     booking: Booking | None = None
+    block_source: str = ""
     unknown: tuple[object, ...] = ()
 
     @property
@@ -77,6 +82,11 @@ class Ticket(NamedTuple):
         is_within = from_ms <= self.start and (until_ms is None or self.end <= until_ms)
         return self.booking if is_within and group_key(group) == group_key(self.group) else None
 
+    @property
+    def visible(self) -> Ticket:
+        """This period without the fields that say who has written it."""
+        return self._replace(booking=None, block_source="")
+
     def during(self, span: Span) -> Ticket:
         """This period with other dates."""
         start, end = span
@@ -84,7 +94,7 @@ class Ticket(NamedTuple):
 
 
 KNOWN_FIELDS: Final = Ticket._fields[: Ticket._fields.index("booking")]
-"""The fields that requests and responses have. Every write keeps the unknown ones."""
+"""The fields that every row of a request has. Every write keeps the unknown ones."""
 
 
 class Losses(NamedTuple):
@@ -182,6 +192,19 @@ def written(
     return result[outdated(result, now_ms) :]
 
 
+def attributed(row: Ticket, periods: Sequence[Ticket]) -> Ticket:
+    """The row with its writer. A row that only repeats or shortens one of these periods keeps the
+    booking and the source of that period. Any other block without a source is explicit."""
+    if row.block_source:
+        return row
+    for old in periods:
+        is_within = old.start <= row.start and row.end <= old.end
+        if is_within and have_equal_terms(row._replace(unknown=old.unknown), old):
+            source = old.block_source if old.is_denied else ""
+            return row._replace(booking=old.booked, block_source=source)
+    return row._replace(block_source=EXPLICIT) if row.is_denied else row
+
+
 def inserted(
     periods: Sequence[Ticket],
     row: Ticket,
@@ -239,7 +262,7 @@ def uncovered(span: Span, periods: Iterable[Ticket]) -> list[Span]:
 def have_equal_terms(period: Ticket, other: Ticket) -> bool:
     """Whether two periods differ only in their dates, as far as people can see."""
     dates = other.start, other.end
-    return period.during(dates)._replace(booking=other.booking) == other.during(dates)
+    return period.during(dates).visible == other.during(dates).visible
 
 
 def with_renewals(periods: Sequence[Ticket]) -> list[Ticket]:
@@ -303,7 +326,10 @@ def _merged(old: Ticket, row: Ticket, keeps: Collection[str]) -> Ticket:
     new = row._replace(**{name: getattr(old, name) for name in (*keeps, "unknown")})
     if new.from_ms and new.start >= new.end:
         raise ValueError(NEVER_VALID)
-    if old.booked:  # A piece stays one, unless it gets more time, another group or a denial.
+    if "is_denied" in keeps and old.is_denied:
+        new = new._replace(block_source=old.block_source)
+    if old.booked and not row.booked:
+        # A piece stays one, unless it gets more time, another group or a denial.
         is_within = old.start <= new.start and new.end <= old.end
         new = new._replace(booking=new._replace(booking=old.booked).booked if is_within else None)
     if new.days or new.hours:

@@ -71,6 +71,9 @@ class Terms(NamedTuple):
     """Whose ticket it is. No rule depends on it, and version 0.3.0 drops it."""
     booking: Booking | None = None
     """The booking of which the entry is a piece. Read it through `Ticket.booked`."""
+    block_source: str = ""
+    """What has set the entry, if it is a block: see `core.cars.blocks`. Version 0.7.0 copies the
+    field to other periods of the plate, so it means nothing in a period that allows the plate."""
     unknown: tuple[object, ...] = ()
     """The fields that a later version has appended. They are stored, and have no effect."""
 
@@ -85,10 +88,11 @@ class Terms(NamedTuple):
 
     @property
     def appended(self) -> tuple[object, ...]:
-        """The encoded fields after the holder, which version 0.6.0 keeps without reading them."""
-        if self.booking or self.unknown:
-            return (tuple(self.booking or ()), *self.unknown)
-        return ()
+        """The encoded fields after the holder. Since 0.6.0, a node keeps those that it does not
+        know."""
+        if self.block_source or self.unknown:
+            return (tuple(self.booking or ()), self.block_source, *self.unknown)
+        return (tuple(self.booking),) if self.booking else ()
 
     @property
     def is_weekly(self) -> bool:
@@ -165,7 +169,7 @@ def _day_range_text(first: int, last: int) -> str:
 def weekdays(text: str) -> frozenset[int]:
     """The days that the text names, with 0 for Monday; all for an empty text. Raises ValueError."""
     days: set[int] = set()
-    for item in _items(text) or [EVERY_DAY]:
+    for item in typed_items(text) or [EVERY_DAY]:
         ends = [_weekday(word) for word in _DAY_SETS.get(item, item).split("-")]
         if len(ends) > 2 or -1 in ends:
             raise ValueError(
@@ -202,7 +206,7 @@ def minute_ranges(text: str) -> tuple[tuple[int, int], ...]:
     """(start, end) of each range, in minutes after the midnight before its start; the whole day for
     an empty text. The end is excluded. Raises ValueError."""
     ranges: set[tuple[int, int]] = set()
-    for item in _items(text) or [ALL_DAY]:
+    for item in typed_items(text) or [ALL_DAY]:
         ends = [_minute(word) for word in item.split("-")]
         if len(ends) != 2 or -1 in ends or ends[0] in (ends[1], DAY_MINUTES):
             raise ValueError(
@@ -220,7 +224,8 @@ def minute_ranges(text: str) -> tuple[tuple[int, int], ...]:
     return tuple(sorted(ranges))
 
 
-def _items(text: str) -> list[str]:
+def typed_items(text: str) -> list[str]:
+    """Each item of a text of days or hours, in small letters and with a plain dash in a range."""
     return re.findall(r"[^\s,;/+&]+", _DASH.sub("-", text.lower())) or text.split()
 
 

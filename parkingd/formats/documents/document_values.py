@@ -198,6 +198,7 @@ def period_item(period: Ticket) -> Document:
         "reason": period.reason,
         **_term_fields(period.from_ms, period.days, period.hours, period.zone, period.permit),
         "holder": period.holder,
+        **({"block_source": period.block_source} if period.block_source else {}),
     }
 
 
@@ -221,7 +222,7 @@ def periods_of(entry: Document) -> list[Ticket]:
 
     def period(it: Document) -> Ticket:
         start, end = limit_ms(it["valid_from"]), limit_ms(it["until"])
-        texts = {name: it[name] for name in KNOWN_FIELDS if name in it}
+        texts = {name: it[name] for name in (*KNOWN_FIELDS, "block_source") if name in it}
         bare = Ticket(it["access"] == "deny", end, from_ms=start, **texts)
         pieces = (bare._replace(booking=booking) for booking in bookings)
         return next((piece for piece in pieces if piece.booked), bare)
@@ -250,6 +251,7 @@ SPARSE_COLUMNS: Final[Mapping[str, Callable[..., Document]]] = {
     "holders": lambda holder: {"holder": holder},
     "periods": lambda *periods: {"later": [period_item(Ticket(*it)) for it in periods]},
     "booked": lambda *bookings: {"bookings": [_booking_item(*it) for it in bookings]},
+    "sources": lambda *sources: {"sources": sources},
 }
 """The columns that a page sends beside its rows, because only some rows have a value. Each is a
 list of ``[row index, *values]``. Its function converts the values to fields of that row's item."""
@@ -264,8 +266,17 @@ def page_items(kind: str, body: Mapping[str, Any]) -> list[Document]:
             items[row] |= fields_of(*values)
     if kind == "PlateList":
         for item in items:
+            _distribute_sources(item)
             _use_effective_dates(item)
     return items
+
+
+def _distribute_sources(item: Document) -> None:
+    """Move the sources of a listed plate's blocks into their periods."""
+    if "sources" in item:
+        for period, source in zip((item, *item["later"]), item.pop("sources"), strict=True):
+            if source:
+                period["block_source"] = source
 
 
 def _use_effective_dates(item: Document) -> None:

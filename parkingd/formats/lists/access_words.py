@@ -20,15 +20,18 @@ class Access(Enum):
 
     ALLOW = "allow"
     TAUGHT_ALLOW = "taught allow"
-    """The car may come in by the user's explanation of a word or column. That lifts a block only
-    if the user has also explained how the file blocks cars."""
+    """The car may come in by a flag's word: see `core.cars.blocks`."""
     DENY = "deny"
+    TAUGHT_DENY = "taught deny"
+    """The car is blocked by a flag's word."""
     IGNORE = "ignore"
     NOTHING = "nothing"
     UNCLEAR = "unclear"
     DOUBTFUL = "doubtful"
     """A text with a word of denial, in a column that the user has chosen as a name or a note."""
 
+
+DENIALS: Final = frozenset({Access.DENY, Access.TAUGHT_DENY})
 
 _ALLOWED: Final = names_of(
     "allow allowed permitted granted authorized authorised whitelist whitelisted allowlist",

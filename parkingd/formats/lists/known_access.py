@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 
-from parkingd.formats.lists.access_words import NO, YES, Access, access_of, codes_of, denial_in
+from parkingd.formats.lists.access_words import (
+    DENIALS,
+    NO,
+    YES,
+    Access,
+    access_of,
+    codes_of,
+    denial_in,
+)
 from parkingd.formats.lists.choices import JOINED, Choices, folded
 from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.known_names import field_of, split_name, suggested_field
@@ -19,8 +27,8 @@ from parkingd.formats.lists.table_column import Column, is_blank
 ACCESS_FIELDS: Final = ("access", "blocked")
 
 _COLOURS: Final = names_of("color colour Farbe couleur colore kleur kolor barva färg цвет 色")
-_YES_BLOCKS: Final = dict.fromkeys(YES, Access.DENY) | dict.fromkeys(NO, Access.TAUGHT_ALLOW)
-_TAUGHT: Final = {"allow": Access.TAUGHT_ALLOW, "deny": Access.DENY, "ignore": Access.IGNORE}
+_YES_BLOCKS: Final = dict.fromkeys(YES, Access.TAUGHT_DENY) | dict.fromkeys(NO, Access.TAUGHT_ALLOW)
+_TAUGHT: Final = {"allow": Access.TAUGHT_ALLOW, "deny": Access.TAUGHT_DENY, "ignore": Access.IGNORE}
 
 
 class ColumnAccess(NamedTuple):
@@ -42,7 +50,7 @@ def detect_access(column: Column, field: str | None, *, is_chosen: bool) -> Colu
     is_text = is_chosen and field in JOINED
     name = "" if is_text else column.name
     codes = codes_of(*split_name(name))
-    if field == "blocked" and codes.get("yes") is not Access.DENY:
+    if field == "blocked":
         codes = _YES_BLOCKS
     is_colour = any(colour in plain(column.name) for colour in _COLOURS)
     is_access = field in ACCESS_FIELDS or (
@@ -116,7 +124,7 @@ def apply_words(
             applies = column.takes_codes if word else column.is_decisive
             if is_for_other_column or not applies:
                 return found
-        unblocks = chosen == "allow" and found is Access.DENY
+        unblocks = chosen == "allow" and found in DENIALS
         if unblocks and (is_for_other_column or column.is_explained):
             return found
         return _TAUGHT[chosen]

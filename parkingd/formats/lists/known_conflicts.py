@@ -16,10 +16,10 @@ def resolve(
 ) -> tuple[list[PlateRow], list[BadRow | SkippedRow]]:
     """One row for each period of this plate, ordered by start, and the rows that are left out."""
 
-    def rank(row: PlateRow) -> tuple[bool, bool, bool, int]:
+    def rank(row: PlateRow) -> tuple[bool, bool, bool, bool, int]:
         is_unexpired = row.ticket.end > now_ms
         has_begun = row.ticket.start <= now_ms
-        return is_unexpired, bool(row.is_denied), has_begun, row.line
+        return is_unexpired, bool(row.is_denied), row.is_explicit_block, has_begun, row.line
 
     used: list[PlateRow] = []
     left_out: list[BadRow | SkippedRow] = []
@@ -47,8 +47,9 @@ def resolve(
 
 
 def _compete(one: PlateRow, other: PlateRow, now_ms: int) -> bool:
-    """Whether the later row would replace the earlier, or end its denial without saying so."""
+    """Whether the later row would replace the earlier, or end its denial without the right to."""
     first, second = sorted((one, other), key=lambda row: row.ticket.start)
-    if first.is_denied and second.is_denied is None and second.ticket.start < first.ticket.end:
+    may_lift = second.is_denied is not None and not (second.is_by_word and first.is_explicit_block)
+    if first.is_denied and not may_lift and second.ticket.start < first.ticket.end:
         return True
     return first.ticket.end <= now_ms or replaces(second.ticket, first.ticket, now_ms)

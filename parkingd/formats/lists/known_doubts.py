@@ -13,7 +13,7 @@ from typing import Final
 
 from parkingd.core.plates.normalization import TAG
 from parkingd.core.remarks import Coded
-from parkingd.formats.lists.access_words import Access
+from parkingd.formats.lists.access_words import DENIALS, Access
 from parkingd.formats.lists.choices import (
     FEW_WORDS_MAX,
     UnclearList,
@@ -83,7 +83,7 @@ def bare_lines(records: Sequence[Record], layout: Layout) -> Iterator[int]:
     for record in records:
         if filled_count := sum(bool(it.cell(record)) for it in shared):
             meanings = (words[it.cell(record)] for it, words in layout.access.items())
-            has_limit = Access.DENY in meanings or any(it.cell(record) for it in ends)
+            has_limit = not DENIALS.isdisjoint(meanings) or any(it.cell(record) for it in ends)
             is_below_limit = has_limit and filled_count > 1
         elif is_below_limit and any(it.cell(record) for it in layout.cars):
             yield record.line

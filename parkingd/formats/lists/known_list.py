@@ -12,9 +12,15 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Generator, Iterator, Sequence
+from contextlib import suppress
 from typing import IO, Final, NamedTuple
 
-from parkingd.core.cars.tickets import Ticket
+from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
+from parkingd.core.events.improbable_terms import (
+    improbable_ends,
+    improbable_hours,
+    is_improbable_end,
+)
 from parkingd.core.events.terms import (
     HOLDER_LENGTH_MAX,
     NO_TERMS,
@@ -27,7 +33,7 @@ from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
-from parkingd.formats.lists.access_words import Access, denial_in
+from parkingd.formats.lists.access_words import DENIALS, Access, denial_in
 from parkingd.formats.lists.choices import (
     DAY_FIRST,
     IGNORE,
@@ -86,6 +92,13 @@ _NO_LIMIT: Final = names_of(
 """Words in a column of dates that mean: no limit."""
 _DATE_FORMATS: Final = {DAY_FIRST: r"\bdd\Wmm\Wyy", MONTH_FIRST: r"\bmm\Wdd\Wyy"}
 _DIGIT: Final = re.compile(r"\d")
+_IS_DENIED: Final = {
+    Access.DENY: True,
+    Access.TAUGHT_DENY: True,
+    Access.ALLOW: False,
+    Access.TAUGHT_ALLOW: False,
+}
+"""What a cell can say about access. If the cells of a row differ, the first of these applies."""
 _LENGTHS_MAX: Final = {
     "group": GROUP_LENGTH_MAX,
     "reason": TEXT_LENGTH_MAX,
@@ -104,6 +117,13 @@ class PlateRow(NamedTuple):
     group: str | None
     reason: str | None
     terms: Terms = NO_TERMS
+    is_by_word: bool = False
+    """Whether only a flag's word allows or denies the plate: see `core.cars.blocks`."""
+
+    @property
+    def is_explicit_block(self) -> bool:
+        """Whether the row denies the plate, and no flag's word may lift that."""
+        return bool(self.is_denied) and not self.is_by_word
 
     @property
     def ticket(self) -> Ticket:
@@ -160,10 +180,12 @@ class KnownList:
         """The questions that do not refuse the file. Each is also a warning."""
         self.without_car: dict[int, list[str]] = {}
         """By line, the holder and the cells of each row that has no car."""
-        self.taught_lines: set[int] = set()
-        """The lines that allow their cars only by the user's explanation."""
-        self.has_chosen_blocks = "blocked" in dict(options.choices.columns)
-        """Whether the user has named a column in which yes blocks a car."""
+        self.ignored: list[PlateRow] = []
+        """The plate and the group of each car in the rows that ``--word`` ignores."""
+        self.has_blocking_flag = "blocked" in dict(options.choices.columns) or (
+            "deny" in dict(options.choices.words).values()
+        )
+        """Whether a flag names a word or a column that blocks cars."""
         self._tables = Tables(self._records)
         self.rows += self._tables.invalid
         self.remarks = self._tables.remarks
@@ -173,6 +195,8 @@ class KnownList:
         self._labels: dict[str, dict[str, None]] = {}
         """The columns of each field in all tables, as an ordered set."""
         self._zero_dates: dict[str, None] = {}
+        self._far_ends: dict[str, None] = {}
+        self._typed_hours: dict[str, None] = {}
         self._guesses: dict[str, None] = {}
         self._split_cells: list[str] = []
         self._unsplit_cells: list[str] = []
@@ -184,6 +208,8 @@ class KnownList:
         titles += [(line, " ".join(cells)) for line, cells in self.remarks.items()]
         self._denying_titles = [(n, it, word) for n, it in titles if (word := denial_in(it))]
         self._layouts = self._find_layouts(self._tables.by_names)
+        self.is_export = not options.is_denied and all(it.is_export for _, it in self._layouts)
+        """Whether ``list export`` wrote the file, and no flag overrides its access."""
         if refusals := list(self._read_all()):
             raise self._one_refusal(refusals)
         self._add_warnings()
@@ -325,9 +351,7 @@ class KnownList:
         doubtful: dict[str, dict[str, int]] = {}
         self._matched.update(folded(word) for words in layout.access.values() for word in words)
         stated = {"is_denied", *layout.fields.values(), *self._options.flagged}
-        unmentioned = tuple(
-            name for name in Ticket._fields if name.removesuffix("_ms") not in stated
-        )
+        unmentioned = tuple(name for name in KNOWN_FIELDS if name.removesuffix("_ms") not in stated)
         for record in records:
             self.unmentioned[record.line] = unmentioned
             said = {column: words[column.cell(record)] for column, words in layout.access.items()}
@@ -336,16 +360,11 @@ class KnownList:
                 self.rows.append(
                     SkippedRow(record.line, Coded("--word ignores it", "ignored_by_choice"))
                 )
+                self.ignored += self._ignored_cars(record, layout)
                 continue
-            is_denied = None
-            if Access.DENY in meanings:
-                is_denied = True
-            elif Access.ALLOW in meanings:
-                is_denied = False
-            elif Access.TAUGHT_ALLOW in meanings:
-                self.taught_lines.add(record.line)
-            has_cars = self._add_cars(record, layout, is_denied)
-            if not has_cars or is_denied or self._options.is_denied:
+            access = next((it for it in _IS_DENIED if it in meanings), Access.NOTHING)
+            has_cars = self._add_cars(record, layout, access)
+            if not has_cars or access in DENIALS or self._options.is_denied:
                 continue
             for column, meaning in said.items():
                 if meaning in (Access.UNCLEAR, Access.DOUBTFUL):
@@ -370,28 +389,41 @@ class KnownList:
         holder = layout.texts(record, layout.cars[0]).get("holder", "")
         self.without_car[record.line] = [holder, *cells]
 
-    def _add_cars(self, record: Record, layout: Layout, is_denied: bool | None) -> bool:
+    def _ignored_cars(self, record: Record, layout: Layout) -> Iterator[PlateRow]:
+        """The readable cars of a row that is left out."""
+        for column in layout.cars:
+            texts = layout.texts(record, column)
+            group = texts.get("group") or self._options.defaults.group
+            with suppress(ValueError):
+                for car in self._cars_in(record, layout, column):
+                    plate = self._plate(car, texts.get("region", ""), "")
+                    yield PlateRow(record.line, plate, None, None, group, None)
+
+    def _cars_in(self, record: Record, layout: Layout, column: Column) -> list[str]:
+        """The plates or tags in one cell. Raises ValueError."""
+        cell = column.cell(record)
+        cars_in = tags_in if column in layout.tags else plates_in
+        return cars_in(self._tables.broken.get((record.line, cell), cell))
+
+    def _add_cars(self, record: Record, layout: Layout, access: Access) -> bool:
         """Add a row for each plate and tag of this record. Returns whether it may have any."""
+        is_denied = None if access is Access.TAUGHT_ALLOW else _IS_DENIED.get(access)
         if not layout.cars:  # The file is refused, and only its other questions matter.
             self._denials[record.line] = is_denied
             return True
-        meanings = dict(self._options.choices.words).values()
-        lifts = record.line in self.taught_lines and "deny" in meanings
         filled = [it for it in layout.cars if not _has_no_car(it.cell(record), layout)]
         if not filled:
             self._add_without_car(record, layout)
         for column in [it for it in filled if plain(it.cell(record))] or filled:
-            cell = column.cell(record)
-            cars_in = tags_in if column in layout.tags else plates_in
             try:
-                cars = cars_in(self._tables.broken.get((record.line, cell), cell))
+                cars = self._cars_in(record, layout, column)
             except ValueError as error:
                 self.rows.append(BadRow(record.line, str(error)))
                 continue
             if len(cars) > 1:
                 self._split_cells.append(" + ".join(cars))
             for car in cars:
-                row = self._row(record, layout, column, car, False if lifts else is_denied)
+                row = self._row(record, layout, column, car, access)
                 self.rows.append(row)
                 if isinstance(row, PlateRow):
                     self._denials[record.line] = is_denied
@@ -400,7 +432,7 @@ class KnownList:
         return bool(filled)
 
     def _row(
-        self, record: Record, layout: Layout, column: Column, cell: str, is_denied: bool | None
+        self, record: Record, layout: Layout, column: Column, cell: str, access: Access
     ) -> PlateRow | BadRow:
         if error := layout.error_in(record):
             return BadRow(record.line, error_reason(error))
@@ -431,6 +463,10 @@ class KnownList:
         except ValueError as error:
             return BadRow(record.line, str(error))
         self._keys.add(normalise_plate(plate))
+        if hours:
+            self._typed_hours[texts["hours"].strip("[]")] = None
+        if until_ms and not layout.is_export and is_improbable_end(until_ms, self._now_ms):
+            self._far_ends[texts["until"]] = None
         if not (layout.is_export or _DIGIT.search(plate)):
             self._without_digits.append(plate)
         if not layout.is_export and could_be_several(cell):
@@ -448,11 +484,12 @@ class KnownList:
         return PlateRow(
             record.line,
             plate,
-            is_denied,
+            _IS_DENIED.get(access),
             until_ms,
             group or flags.group,
             reason or flags.reason,
             terms,
+            is_by_word=access in (Access.TAUGHT_ALLOW, Access.TAUGHT_DENY),
         )
 
     def _plate(self, cell: str, region: str, others: str) -> str:
@@ -504,7 +541,9 @@ class KnownList:
     def _deny_below(self, line: int) -> None:
         self._denials |= {at: True for at in self._denials if at > line}
         self.rows = [
-            it._replace(is_denied=True) if isinstance(it, PlateRow) and it.line > line else it
+            it._replace(is_denied=True, is_by_word=False)
+            if isinstance(it, PlateRow) and it.line > line
+            else it
             for it in self.rows
         ]
 
@@ -512,11 +551,7 @@ class KnownList:
         """Apply ``--deny``. Raises UsageError for a file that has both kinds of rows."""
         rows = [row for row in self.rows if isinstance(row, PlateRow)]
         allowed = shortened(
-            [
-                f"{row.plate} (line {row.line})"
-                for row in rows
-                if row.is_denied is False or row.line in self.taught_lines
-            ]
+            [f"{row.plate} (line {row.line})" for row in rows if row.is_denied is False]
         )
         if allowed and any(row.is_denied for row in rows):
             raise UsageError(
@@ -554,6 +589,8 @@ class KnownList:
         if self._zero_dates:
             cells = shortened(list(self._zero_dates))
             self.warnings.append(Coded(f"read as no expiry: {cells}", "no_expiry", cells=cells))
+        self.warnings += improbable_ends(list(self._far_ends))
+        self.warnings += improbable_hours(self._typed_hours)
         if self.remarks:
             remarks = sorted(self.remarks.items())
             named = shortened([f"line {n} ({' '.join(cells)[:40]!r})" for n, cells in remarks])

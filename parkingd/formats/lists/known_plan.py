@@ -1,19 +1,21 @@
 """What a file does to the list of known plates: the one computation behind previews and imports.
 
-The rows are merged with the present list by the node's own rules. An import then sends the
-removals, and after them the complete periods of each plate, which older daemons understand too.
+The rows are merged with the present list by the node's own rules (`known_merge`). An import then
+sends the complete periods of each plate, and the removals (`known_removals`).
 
-Invariant: a denial is lifted only by a row that states the access, and a warning names the plate.
+Invariants:
+  - A denial is lifted only by a row that states the access, and a warning names the plate.
+  - A node accepts every row of the plan, unless its list has changed since.
 """
 
 from __future__ import annotations
 
-import os
+import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from functools import cache, partial
 from itertools import chain
-from typing import NamedTuple
+from operator import attrgetter
+from typing import Final
 
 from parkingd.carpark.operator.list_warnings import (
     EXPIRED,
@@ -25,47 +27,40 @@ from parkingd.carpark.operator.list_warnings import (
     other_entries,
     side_effects,
 )
-from parkingd.carpark.operator.list_writes import DETAILED_MAX, LIST_FULL
-from parkingd.core.cars.tickets import Ticket, clipped, effective, losses, written
+from parkingd.carpark.operator.list_writes import DETAILED_MAX, LIST_FULL, PERIODS_FULL
+from parkingd.core.cars.tickets import Ticket, clipped, losses, uncovered
 from parkingd.core.events.terms import holder_key
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import may_be_same_car, normalise_plate, without_region
-from parkingd.core.remarks import Coded
-from parkingd.core.time.zones import zone_name
+from parkingd.core.remarks import Coded, reworded
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document, period_item, periods_of
+from parkingd.formats.documents.document_values import Document, periods_of
+from parkingd.formats.lists.import_rows import SentRow, period_rows
 from parkingd.formats.lists.known_conflicts import resolve
 from parkingd.formats.lists.known_list import NO_CAR, PLATE_MISSING, KnownList, PlateRow
+from parkingd.formats.lists.known_merge import RowMerger, meaning_of
+from parkingd.formats.lists.known_removals import removals
 from parkingd.formats.lists.missing_cars import missing_cars
+from parkingd.formats.lists.planned_plate import PlannedPlate
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
-from parkingd.protocol.values.limits import LISTED_MAX
-from parkingd.system.time_zones import stored_zone, used_zone
+from parkingd.protocol.api.list_arguments import LIST_ROWS
+from parkingd.protocol.values.limits import ALL_PERIODS_MAX, LISTED_MAX, PERIODS_MAX
+from parkingd.system.time_zones import used_zone
 
-
-class PlannedPlate(NamedTuple):
-    """The periods of one plate before and after the import."""
-
-    plate: str
-    before: Sequence[Ticket]
-    after: Sequence[Ticket] = ()
-    lines: Sequence[int] = ()
-    """Its lines in the file."""
-
-    def change_item(self, *, takes_away: bool) -> Document:
-        """The plate as an item of ``changes`` in a preview."""
-        if not self.after:
-            change = "removed"
-        elif not self.before:
-            change = "added"
-        else:
-            change = "changed"
-        return {
-            "plate": self.plate,
-            "change": change,
-            "takes_away": takes_away,
-            "before": list(map(period_item, clipped(self.before))),
-            "after": list(map(period_item, clipped(self.after))),
-        }
+NOTHING_REMOVED: Final = Coded(
+    "nothing is removed, because some rows cannot be read", "nothing_removed"
+)
+BLOCKS_STAY: Final = Coded(
+    "a flag's word changes only the blocks that such a word has set in its group, so these stay: ",
+    "blocks_stay",
+)
+IGNORED_STAY_VALID: Final = Coded(
+    "these plates of ignored rows stay valid; --group with --replace would remove them: ",
+    "ignored_stay_valid",
+)
+EXPIRED_REMOVED: Final = Coded(
+    "the list is full, so these expired entries are removed: ", "expired_removed"
+)
 
 
 class ImportPlan:
@@ -77,36 +72,63 @@ class ImportPlan:
         """``replaced``: the group that becomes equal to the file. Raises UsageError."""
         self._file = file
         self._now_ms = now_ms
-        self._replaced = replaced
         self._listed = {it["plate"]: periods_of(it) for it in entries}
-        self.stored_zone = cache(partial(stored_zone, environ=os.environ))
-        self.writes: list[PlannedPlate] = []
-        """The plates of the file, including the unchanged ones."""
-        self.dropped: dict[str, PlannedPlate] = {}
-        """The other plates that lose periods."""
-        self.removals: list[tuple[str, int | None]] = []
-        """The plate and the period of each `list_remove`."""
-        self.left_out = [it for it in file.rows if not isinstance(it, PlateRow)]
-        self.warnings = list(file.warnings)
-        self._warned_plates: defaultdict[str, list[str]] = defaultdict(list)
-        """The plates that each warning names, by the text that comes before them."""
+        self._merger = RowMerger(file, now_ms)
         self._rows: dict[str, list[PlateRow]] = {}
         for row in file.rows:
             if isinstance(row, PlateRow):
-                self._rows.setdefault(normalise_plate(row.plate) or row.plate, []).append(row)
+                self._rows.setdefault(_key_of(row.plate), []).append(row)
         self._keys_by_text: defaultdict[str, list[str]] = defaultdict(list)
         for key in {**self._listed, **self._rows}:
             self._keys_by_text[without_region(key)].append(key)
-        if replaced:
-            self._remove_missing()
-        self._write_all()
-        self._make_room()
+        self._plan(replaced)
+        if self._replaced and self._has_failures:  # A failed row may be a holder's new plate.
+            self._plan(None)
+            self.warnings.append(NOTHING_REMOVED)
+        for planned in self.writes:
+            self._check(planned)
         self.left_out.sort()
+        self._warn_of_ignored()
         lost_access = self._lost_access()
         self.warnings += [
             naming(start, shortened(keys)) for start, keys in self._warned_plates.items()
         ]
         self.warnings += lost_access
+        dropped = [it for key, it in self.dropped.items() if key not in self._evicted]
+        self.removals = removals(self._listed, dropped, self.writes, now_ms)
+
+    def _plan(self, replaced: str | None) -> None:
+        self._replaced = replaced
+        self.writes: list[PlannedPlate] = []
+        """The plates of the file, including the unchanged ones."""
+        self.dropped: dict[str, PlannedPlate] = {}
+        """The other plates that lose periods."""
+        self.left_out = [it for it in self._file.rows if not isinstance(it, PlateRow)]
+        self.warnings = list(self._file.warnings)
+        self._warned_plates: defaultdict[str, list[str]] = defaultdict(list)
+        """The plates that each warning names, by the text that comes before them."""
+        self._has_failures = False
+        """Whether the list cannot take a plate of the file, for another reason than a block."""
+        if replaced:
+            self._remove_missing()
+        self._write_all()
+        self._make_room()
+
+    def rows_of(self, planned: PlannedPlate) -> list[SentRow]:
+        """The rows of `list_rows` for one of the `writes`. A time zone is sent with its rule,
+        because the daemon's machine may have no zone files."""
+        stored = self._merger.stored_zone
+        periods = [it._replace(zone=stored(it.zone)) if it.zone else it for it in planned.after]
+        return period_rows(planned.lines[0], planned.plate, periods)
+
+    def _check(self, planned: PlannedPlate) -> None:
+        """Raises UsageError if a node would refuse the request that has this plate."""
+        try:
+            LIST_ROWS.check(list(map(list, self.rows_of(planned))), "rows")
+        except UsageError as error:
+            what = re.sub(r"^list_rows: (line \d+: )?", "", str(error))
+            reason = reworded(str(error), f"line {planned.lines[0]}: {what}")
+            raise UsageError(reason, "nothing was changed; correct that value") from None
 
     def summary(self, collect: Callable[[Iterator[Document]], object] = list) -> Document:
         """The fields ``changes`` and ``unchanged`` of a preview. The changes that take access away
@@ -143,7 +165,7 @@ class ImportPlan:
             if after and len(dates) < DETAILED_MAX and losses(before, after, now_ms).access_ms:
                 dates.append(new_dates(plate, before, after, now_ms, used_zone()))
             else:
-                named = [it.ticket for it in self._rows.get(normalise_plate(plate) or plate, ())]
+                named = [it.ticket for it in self._rows.get(_key_of(plate), ())]
                 write = PlateWrite(plate, before, after, named, merges=True)
                 for start, text in side_effects(write, now_ms, used_zone()):
                     self._warned_plates[start].append(text)
@@ -169,9 +191,7 @@ class ImportPlan:
 
     def _remove_missing(self) -> None:
         if any(isinstance(it, BadRow) for it in self.left_out):
-            self.warnings.append(
-                Coded("nothing is removed, because some rows cannot be read", "nothing_removed")
-            )
+            self.warnings.append(NOTHING_REMOVED)
             self._replaced = None
         elif not any(self._is_replaced(it.ticket) for rows in self._rows.values() for it in rows):
             reason = Coded(
@@ -193,12 +213,7 @@ class ImportPlan:
             if len(listed_keys) > 1:  # Both would be removed.
                 self._warned_plates["kept, because listed with and without a region: "].append(key)
                 continue
-            rest = [it for it in before if it not in gone]
-            self.dropped[key] = PlannedPlate(key, before, rest)
-            if rest:
-                self.removals += [(key, max(it.start, self._now_ms)) for it in reversed(gone)]
-            else:
-                self.removals.append((key, None))
+            self.dropped[key] = PlannedPlate(key, before, [it for it in before if it not in gone])
 
     def _write_all(self) -> None:
         for key, same in self._rows.items():
@@ -207,27 +222,33 @@ class ImportPlan:
             try:
                 self._write(key, rows)
             except (ValueError, UsageError) as error:
-                self.left_out += [BadRow(it.line, str(error)) for it in rows]
+                self._fail([it.line for it in rows], str(error))
+
+    def _fail(self, lines: Sequence[int], reason: str) -> None:
+        self.left_out += [BadRow(line, reason) for line in lines]
+        self._has_failures = True
 
     def _write(self, key: str, rows: list[PlateRow]) -> None:
         now_ms = self._now_ms
         before = self._listed.get(key, [])
-        rows = [it._replace(is_denied=False) if self._ends_own(it, before) else it for it in rows]
-        after = self._merged(before, rows)
+        after = self._merger.merged(before, rows, self._is_replaced)
         write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
-        if effective(after) == effective(before):  # An export has the effective periods.
+        if meaning_of(after) == meaning_of(before):
             after = before
+        named = f"{key} (line {rows[0].line})"
         lifts = losses(before, after, now_ms).denial_ms > 0
         denial = next(filter(self._is_denied, self._same_car(key)), key if lifts else None)
         is_stated = not lifts and any(it.is_denied for it in rows)
         if denial and not is_stated and any(it.is_denied is None for it in rows):
-            text = f"{denial} stays denied: only a row that says allow, or `list remove`, ends that"
-            reason = Coded(text, "stays_denied", plate=denial)
-            for row in rows:
-                is_taught = row.line in self._file.taught_lines
-                self.left_out.append((SkippedRow if is_taught else BadRow)(row.line, reason))
+            self.left_out += [BadRow(it.line, _stays_denied(denial)) for it in rows]
             return
-        named = f"{key} (line {rows[0].line})"
+        if blocked := self._protected_key(key, rows):
+            self._warned_plates[BLOCKS_STAY].append(f"{blocked} (line {rows[0].line})")
+            if not any(it.is_denied for it in rows) and (blocked != key or before == after):
+                self.left_out += [SkippedRow(it.line, _stays_denied(blocked)) for it in rows]
+                return
+        if len(after) > PERIODS_MAX:
+            raise ValueError(PERIODS_FULL)
         is_other_key_denied = denial not in (None, key)
         admits_other_key = is_other_key_denied and not after[0].is_denied and before != after
         if admits_other_key or lifts_denial(before, after, (), now_ms):
@@ -238,72 +259,70 @@ class ImportPlan:
         for start, plate in kept_periods(write, now_ms, used_zone()):
             self._warned_plates[start].append(plate)
         self.writes.append(PlannedPlate(rows[0].plate, before, after, [it.line for it in rows]))
-        # A write can leave a later period in place that the merge has ended.
-        later = [it for it in before if it.start > now_ms and it not in after]
-        if later:
-            without_removals = before
-            for period in after:
-                without_removals = written(without_removals, period, (), now_ms)
-            if without_removals != after:
-                self.removals += [(key, it.start) for it in later]
-
-    def _ends_own(self, row: PlateRow, periods: Sequence[Ticket]) -> bool:
-        """Whether this row says no in the chosen column of blocks, and the plate has a block as an
-        earlier file would have set it. A block with another group or note is somebody else's."""
-        blocks = [it for it in periods if it.is_denied]
-        if not (blocks and self._file.has_chosen_blocks and row.line in self._file.taught_lines):
-            return False
-        return all(
-            is_same_group(it.group, row.group or it.group) and it.reason in ("", row.reason)
-            for it in blocks
-        )
-
-    def _merged(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
-        """The periods of one plate after its rows have been applied. Raises ValueError, or
-        UsageError for an unknown zone."""
-        lacking = []
-        if "from_ms" not in self._file.unmentioned[rows[0].line]:
-            starts = {it.ticket.start for it in rows}
-            later = (it for it in periods if it.start > self._now_ms and self._is_replaced(it))
-            lacking = [it for it in later if it.start not in starts]
-        # The first period supplies the fields that the file does not mention.
-        periods = [*periods[:1], *(it for it in periods[1:] if it not in lacking)]
-        for row in rows:
-            keeps = self._file.unmentioned[row.line]
-            keeps_hours = "hours" in keeps and any(it.hours for it in periods)
-            # The days and hours of a file are in its own zone, which is local time by default.
-            has_zone = row.terms.zone or (row.terms.is_weekly and not keeps_hours)
-            keeps = tuple(it for it in keeps if it != "zone")
-            if not has_zone:
-                keeps += ("zone",)
-            periods = written(periods, self._with_zone(row.ticket), keeps, self._now_ms)
-        return [self._with_zone(it) for it in periods if it not in lacking]
-
-    def _with_zone(self, period: Ticket) -> Ticket:
-        if not period.terms.is_weekly:
-            return period
-        return period._replace(zone=zone_name(self.stored_zone(period.zone)))
 
     def _is_denied(self, key: str) -> bool:
         """Whether the list or the file denies this key, now or later."""
         periods = (*self._listed.get(key, ())[:1], *(it.ticket for it in self._rows.get(key, ())))
         return any(it.is_denied and it.end > self._now_ms for it in periods)
 
+    def _protected_key(self, key: str, rows: list[PlateRow]) -> str | None:
+        """A key of this car that has a block in the time of these rows which their word must not
+        lift. Another key comes first, because a ticket of this key would override its block."""
+        for each in sorted(self._same_car(key), key=lambda it: it == key):
+            in_file = [it.ticket for it in self._rows.get(each, ()) if it.is_explicit_block]
+            for row in filter(attrgetter("is_by_word"), rows):
+                blocks = self._merger.protected_blocks(self._listed.get(each, []), row)
+                start, end = max(row.ticket.start, self._now_ms), row.ticket.end
+                for block in blocks if each == key else blocks + in_file:
+                    if max(start, block.start) < min(end, block.end):
+                        return each
+        return None
+
+    def _warn_of_ignored(self) -> None:
+        """Name the plates of ignored rows that keep a ticket which no other row gives them."""
+        planned = {_key_of(it.plate): it.after for it in (*self.dropped.values(), *self.writes)}
+        for row in self._file.ignored:
+            key = _key_of(row.plate)
+            given = [it.ticket for it in self._rows.get(key, ())]
+            if any(
+                not it.is_denied
+                and is_same_group(it.group, row.group or it.group)
+                and uncovered((max(it.start, self._now_ms), it.end), given)
+                for it in clipped(planned.get(key, self._listed.get(key, ())))
+            ):
+                self._warned_plates[IGNORED_STAY_VALID].append(f"{key} (line {row.line})")
+
     def _make_room(self) -> None:
-        """Keep the list within `LISTED_MAX`. As in the node, expired entries are dropped, the
-        earliest first. New plates that still do not fit are left out."""
+        """Keep the list within its limits. As in the node, expired entries are dropped, the
+        earliest first. Plates that still do not fit are left out."""
         removed_count = sum(1 for it in self.dropped.values() if not it.after)
         room = max(0, LISTED_MAX - len(self._listed) + removed_count)
         added = [it for it in self.writes if not it.before]
         surplus = added[room:]
         others = self._listed.keys() - self._rows.keys() - self.dropped.keys()
         ends = sorted((self._listed[key][-1].end, key) for key in others)
-        expired = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
-        for key in expired:
+        self._evicted = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
+        for key in self._evicted:
             self.dropped[key] = PlannedPlate(key, self._listed[key])
-            self._warned_plates[
-                Coded("the list is full, so these expired entries are removed: ", "expired_removed")
-            ].append(key)
-        unfit = {it.plate: it.lines for it in surplus[len(expired) :]}
-        self.left_out += [BadRow(line, LIST_FULL) for lines in unfit.values() for line in lines]
+            self._warned_plates[EXPIRED_REMOVED].append(key)
+        unfit = {it.plate: LIST_FULL for it in surplus[len(self._evicted) :]}
+        count = sum(map(len, self._listed.values())) + sum(
+            it.growth for it in self.dropped.values()
+        )
+        for planned in (it for it in self.writes if it.plate not in unfit):
+            if count >= ALL_PERIODS_MAX and len(planned.after) > max(1, len(planned.before)):
+                unfit[planned.plate] = PERIODS_FULL
+            else:
+                count += planned.growth
+        for planned in (it for it in self.writes if it.plate in unfit):
+            self._fail(planned.lines, unfit[planned.plate])
         self.writes = [it for it in self.writes if it.plate not in unfit]
+
+
+def _key_of(plate: str) -> str:
+    return normalise_plate(plate) or plate
+
+
+def _stays_denied(key: str) -> str:
+    text = f"{key} stays denied: only a row that says allow, or `list remove`, ends that"
+    return Coded(text, "stays_denied", plate=key)

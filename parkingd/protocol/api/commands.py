@@ -523,6 +523,8 @@ class UnlistPlate(Attributed):
     """Remove only the period with this start; any past time means the present period."""
     only_group: str = ""
     """Cancel only this group's booking that asked for exactly that start."""
+    is_exact: bool = False
+    """Whether the entries of the same text with or without a region stay."""
 
 
 @frozen
@@ -1111,7 +1113,9 @@ VERBS: Final = {verb.name: verb for verb in (
          _STAFF,
          (_PLATE, _PERIOD,
           Argument("only_group", types.NAMED_GROUP,
-                   "Cancel only this group's booking with exactly that start", default="")),
+                   "Cancel only this group's booking with exactly that start", default=""),
+          Argument("exact", types.FLAG, "Keep the entries of this text with or without a region",
+                   default=False, field="is_exact")),
          changes=True, prepare=_prepare_list_remove),
     Verb("list_remove_expired", UnlistExpired,
          "Remove a batch of expired known plates; repeat until `created` is empty", "Change",

@@ -7,6 +7,7 @@ itself; and the results of procedures. No code creates instances of these classe
 
 from __future__ import annotations
 
+from dataclasses import field
 from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
@@ -79,6 +80,8 @@ class LaterPeriod:
     zone: str
     permit: str
     holder: str
+    block_source: Omitted[str] = field(default=None, kw_only=True)
+    """As in `ListedPlate`."""
 
 
 @frozen
@@ -114,6 +117,9 @@ class ListedPlate:
     permit: str = ""
     """A permit of several plates, of which one may be inside."""
     holder: str = ""
+    block_source: Omitted[str] = None
+    """What has set a block: ``word`` for a word that a flag of an import explains, or else
+    ``explicit``. A block that a version before 0.8.0 has stored has none."""
     later: tuple[LaterPeriod, ...] = ()
     parts: Omitted[tuple[LaterPeriod, ...]] = None
     """If a later period has extended or shortened another: all periods as they were given."""
@@ -413,10 +419,11 @@ class PreviewedPlate(LaterPeriod):
 
 @frozen
 class PreviewedRemoval:
-    """The arguments of a `list_remove`, to be sent before the rows."""
+    """The arguments of a `list_remove`. After the rows, it may find nothing left to remove."""
 
     plate: str
     period: WallMs | None
+    exact: Omitted[bool] = None
 
 
 @frozen
@@ -490,6 +497,8 @@ class ListPreview:
     offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """The columns without a certain meaning, each with the guess ``holder`` or ``ignore``."""
     removals: tuple[PreviewedRemoval, ...]
+    early_removals: int
+    """How many of the first ``removals`` make room for the rows. Send the others last."""
     changes: tuple[PreviewedChange, ...]
     unchanged: int
     header: tuple[ListColumn, ...]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
+from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, KNOWN_FIELDS, Ticket
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.core.lot.groups import is_same_group
 from parkingd.errors import UsageError
@@ -39,10 +39,11 @@ CONDITION_VALUE_MAX: Final = 2**31 - 1
 CONDITION_KEYS: Final = (*COUNTED, *FLAGS)
 
 LINE_MAX: Final = 2**32 - 1
-_OPTIONAL_FIELD_COUNTS: Final = (0, 5, 6, 7)
+_OPTIONAL_FIELD_COUNTS: Final = (0, 5, 6, 7, 8)
 """What may follow the reason in a row of `list_rows`: nothing, the terms without the holder, all
-terms, or all terms and ``keeps``."""
+terms, and after them ``keeps`` and the source of a block."""
 _FIELD: Final = Choice(KNOWN_FIELDS)
+_SOURCE: Final = Choice((EXPLICIT, BY_WORD))
 _LINE: Final = Number(1, LINE_MAX)
 
 
@@ -90,6 +91,12 @@ ENTRY_ARGUMENTS: Final = (
     ),
 )
 """The fields of `Ticket`, in their order, and how they are applied."""
+
+BLOCK_SOURCE: Final = Argument(
+    "block_source",
+    _SOURCE,
+    "What has set a block; default: explicit, unless the plate has this block already",
+)
 
 
 def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
@@ -157,9 +164,12 @@ def _list_row(row: object) -> ListRow:
         case [line, plate, bool(is_denied), until_ms, group, str(reason), *terms] if (
             len(reason) <= TEXT_LENGTH_MAX and len(terms) in _OPTIONAL_FIELD_COUNTS
         ):
-            keeps = []
+            keeps, source = [], ""
+            if len(terms) > len(TERM_ARGUMENTS) + 1:
+                source = _SOURCE.check(terms.pop(), "list_rows: block_source")
             if len(terms) > len(TERM_ARGUMENTS):
                 keeps = check_list(terms.pop(), len(KNOWN_FIELDS), "list_rows: keeps")
+            checked = _terms(terms, f"list_rows: line {line}") if terms else NO_TERMS
             return ListRow(
                 _LINE.check(line, "list_rows: line"),
                 check_text(plate, "list_rows: plate"),
@@ -167,13 +177,14 @@ def _list_row(row: object) -> ListRow:
                 None if until_ms is None else WALL_MS.check(until_ms, "list_rows: until_ms"),
                 GROUP.check(group, "list_rows: group"),
                 reason.strip(),
-                _terms(terms, f"list_rows: line {line}") if terms else NO_TERMS,
+                checked._replace(block_source=source) if source and is_denied else checked,
                 tuple([_FIELD.check(it, "list_rows: keeps") for it in keeps]),
             )
         case _:
             raise UsageError(
                 "list_rows: a row is not [line, plate, is_denied, until_ms, group, reason]",
-                f"these may follow: {', '.join(it.name for it in TERM_ARGUMENTS)}, keeps",
+                f"these may follow: {', '.join(it.name for it in TERM_ARGUMENTS)}, keeps,"
+                " block_source",
             )
 
 

@@ -300,6 +300,8 @@ class PlateList:
     """The index of a row, and the fields of each `Ticket` that follows it."""
     booked: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
     """The index of a row, and the fields of each `document_shapes.Booking` of its plate."""
+    sources: Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)] = ()
+    """The index of a row, and the `Ticket.block_source` of each of its periods."""
 
 
 @frozen

@@ -104,6 +104,8 @@ PERIODS_MAX: Final = 16
 LISTED_MAX: Final = 20_000
 """The most plates on the list of known plates, which take 8 MB. Half as many are too few for the
 staff of a large company. With twice as many, reading the list delays heartbeats by 50 ms."""
+ALL_PERIODS_MAX: Final = 2 * LISTED_MAX
+"""If the list has this many periods, a plate can get only its first one."""
 
 GROUPS_MAX: Final = 10_000
 """Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""

@@ -189,10 +189,13 @@ def terms(value: object) -> Terms:
     values = fields(value, Terms._fields.index("holder"), "terms")
     booking_index = Terms._fields.index("booking")
     from_ms, *texts = (*values, *NO_TERMS[len(values) :])[:booking_index]
-    booking, *unknown = later_fields(values[booking_index:]) or [()]
+    appended = later_fields(values[booking_index:])
+    absent: tuple[object, ...] = ((), "")
+    booking, source, *unknown = appended + absent[len(appended) :]
     start = optional_integer(from_ms, 0, WALL_MS_MAX, "from")
     checked = [intern(text(each, "terms", ZONE_LENGTH_MAX)) for each in texts]
-    return Terms._make((start, *checked, _booking(booking), tuple(unknown)))
+    source = intern(text(source, "block source", GROUP_LENGTH_MAX))
+    return Terms._make((start, *checked, _booking(booking), source, tuple(unknown)))
 
 
 def _booking(value: object) -> Booking | None:

@@ -38,7 +38,7 @@ from parkingd.protocol.api.arguments import (
 from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.api.event_types import EVENT_TYPES
-from parkingd.protocol.api.list_arguments import ENTRY_ARGUMENTS, entry_row
+from parkingd.protocol.api.list_arguments import BLOCK_SOURCE, ENTRY_ARGUMENTS, entry_row
 from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, IMPORT_ROWS_MAX
 
 Schema = dict[str, Any]
@@ -227,7 +227,7 @@ ROW: Final = (
     _parameter(Argument("exit_time_ms", TIME, "The time of exit, if the car has left")),
 )
 
-PLATE_ROW: Final = (ROW[0], *map(_parameter, ENTRY_ARGUMENTS))
+PLATE_ROW: Final = (ROW[0], *map(_parameter, (*ENTRY_ARGUMENTS, BLOCK_SOURCE)))
 
 
 def _rows(fields: tuple[Parameter, ...], name: str, value: object) -> list[Any]:
@@ -257,11 +257,12 @@ def _plate_rows(name: str, value: object) -> object:
 def _plate_row(line: int, plate: str, values: list[Any]) -> list[object]:
     given = {
         it.name: it.type.check(value, f"row {line}: {it.name}")
-        for it, value in zip(ENTRY_ARGUMENTS, values, strict=True)
+        for it, value in zip((*ENTRY_ARGUMENTS, BLOCK_SOURCE), values, strict=True)
         if value is not None
     }
     row = entry_row(line, plate, given)
-    return [line, row.plate, *row.ticket.known_values, list(row.keeps)]
+    sent = [line, row.plate, *row.ticket.known_values, list(row.keeps)]
+    return [*sent, source] if (source := given.get(BLOCK_SOURCE.name)) else sent
 
 
 def _dot(name: str, value: object) -> object:

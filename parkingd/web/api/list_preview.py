@@ -6,6 +6,7 @@ import io
 import json
 from base64 import b64decode
 from collections.abc import Iterator
+from itertools import chain
 
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
@@ -15,6 +16,7 @@ from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices, UnclearList
 from parkingd.formats.lists.known_list import NO_CAR, KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
+from parkingd.formats.lists.known_removals import Removal
 from parkingd.protocol.api.json_forms import remarks_of
 from parkingd.protocol.api.outcomes import RowFailure
 from parkingd.system.clock import wall_ms
@@ -58,13 +60,15 @@ def list_preview(
         plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
     except UnclearList as unclear:
         body |= {"question": _question(unclear), "doubts": [], "without_car": 0}
+        body["early_removals"] = 0
         body["header"] = [it._asdict() for it in unclear.header]
     else:
         body = plan.summary(iter) | {
             "items": (
                 {"plate": it.plate, **period_item(each)} for it in plan.writes for each in it.after
             ),
-            "removals": [{"plate": key, "period": ms and rfc3339(ms)} for key, ms in plan.removals],
+            "removals": list(map(_removal_item, chain(*plan.removals))),
+            "early_removals": len(plan.removals.early),
             "left_out": [to_fields(RowFailure(row.line, row.reason)) for row in plan.left_out],
             "car_columns": known.car_columns,
             "offered": known.offered,
@@ -78,6 +82,11 @@ def list_preview(
             "header": [it._asdict() for it in known.header],
         }
     return envelope("ListPreview", present["node"], now_ms, body)
+
+
+def _removal_item(removal: Removal) -> Document:
+    item = {"plate": removal.plate, "period": removal.period_ms and rfc3339(removal.period_ms)}
+    return item | {"exact": True} if removal.is_exact else item
 
 
 def _question(unclear: UnclearList) -> Document:

@@ -7,6 +7,7 @@ import json
 from contextlib import redirect_stderr, redirect_stdout
 from unittest.mock import patch
 
+import parkingd
 from parkingd.cli.ctl import main
 from parkingd.cli.session.ctl_session import Session
 from parkingd.client.control.client import Trouble
@@ -33,7 +34,7 @@ class Entrances:
         """A request on the control socket."""
         box = self.box
         if verb == "version":
-            return {}
+            return {"version": parkingd.__version__}
         if "rows" in args:
             args = {"rows": json.loads(json.dumps(args["rows"]))}
         command = parse_command(verb, args)

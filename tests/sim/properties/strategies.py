@@ -149,7 +149,12 @@ requests = st.none() | ids16
 
 bookings = every_field(Booking, st.text(max_size=40), below(WALL_MS_MAX), optional_walls)
 terms = st.just(NO_TERMS) | every_field(
-    Terms, optional_walls, *[st.text(max_size=40)] * 5, st.none() | bookings, later_fields
+    Terms,
+    optional_walls,
+    *[st.text(max_size=40)] * 5,
+    st.none() | bookings,
+    st.text(max_size=8),
+    later_fields,
 )
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
     ev.Join: every_field(ev.Join, names, st.booleans(), st.none() | levels, st.none() | replicas),

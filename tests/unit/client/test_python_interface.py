@@ -64,7 +64,9 @@ def as_json(value: Any) -> Any:
         found = {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
         optional = ("text", "settle", "majority", "skipped_rows", "entered_again", "barrier")
         optional += ("probably_gone", "state", "is_inside", "remark", "remarks")
-        optional += ("parts", "bookings") if isinstance(value, answers.ListedPlate) else ()
+        optional += (
+            ("parts", "bookings", "block_source") if isinstance(value, answers.ListedPlate) else ()
+        )
         optional += ("source", "until") if isinstance(value, answers.Setting) else ()
         optional += ("freed",)
         return {

@@ -63,7 +63,7 @@ def other(value):
         return (0,)
     if isinstance(value, bool):
         return not value
-    return value + 1 if isinstance(value, int) else value[::-1]
+    return value + 1 if isinstance(value, int) else value[::-1] or "word"
 
 
 def with_each_field_changed(body, *fields):

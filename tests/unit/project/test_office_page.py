@@ -68,7 +68,7 @@ def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> Non
     texts = {
         key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")
     }
-    (hidden,) = re.findall(r"SHOWN = \[([^]]*)", SOURCES["views/plate-import.js"])
+    (hidden,) = re.findall(r"SHOWN = \[([^]]*)", SOURCES["views/import-requests.js"])
     without_text = {"invalid_value", "no_token", *re.findall(r"\w+", hidden)}
     assert {code for code, _ in sent} == texts.keys() | without_text
     assert [code for code, values in sent if placeholders(texts.get(code, "")) - values] == []

@@ -54,7 +54,8 @@ def sent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[set[str]]:
     def note(verb: str, args: Mapping[object, object], asked_ms: int | None) -> object:
         command = parse_command(verb, args, asked_ms)
         verbs.add(verb)
-        if verb in ("lot", "members", "list", "status", "recipients"):  # Asked first by some.
+        # Some commands send one of these first.
+        if verb in ("lot", "members", "list", "status", "recipients", "version"):
             return command
         raise UsageError("refused by the test")
 

@@ -133,7 +133,7 @@ def test_the_rows_above_the_header_are_shown_and_their_cars_are_not_removed():
     )
     entry = entry_of("ABC101", Ticket(group="site"))
     plan = ImportPlan(file, [entry], NOW_MS, "site")
-    assert (plan.removals, warning(plan, "cars_in_other_column").values["plate"]) == ([], "ABC101")
+    assert (plan.dropped, warning(plan, "cars_in_other_column").values["plate"]) == ({}, "ABC101")
 
 
 def test_one_refusal_has_every_question_and_doubt_in_a_line_of_its_own():
@@ -174,29 +174,6 @@ def test_the_refusal_of_future_dates_in_a_file_without_expiries_is_announced():
     assert "refuse the file" in warning(file, "column_in_doubt")
     with pytest.raises(UsageError, match="may be expiries"):
         known(text.format("2037-01-01"), "plate=VehRef")
-
-
-@pytest.mark.parametrize(
-    ("cell", "columns", "words", "lifts"),
-    [
-        ("paid", ["access=Xyz"], ("paid=allow", "overdue=deny"), True),
-        ("paid", [], ("paid=allow", "overdue=deny"), True),
-        ("no", ["blocked=Xyz"], (), True),
-        ("Confirmed", ["access=Xyz"], ("Confirmed=allow", "Cancelled=ignore"), False),
-    ],
-)
-def test_a_taught_allow_lifts_a_block_if_a_deny_is_taught_too(cell, columns, words, lifts):
-    entry = entry_of("A1", Ticket(is_denied=True))
-    plan = ImportPlan(known(f"Plate,Xyz\nA1,{cell}", *columns, words=words), [entry], NOW_MS)
-    assert [it.after[0].is_denied for it in plan.writes] == [False] * lifts
-    assert ("the file lifts the denial of A1 (line 2)" in plan.warnings) == lifts
-
-
-@pytest.mark.parametrize("details", [{"group": "guests", "reason": "unpaid bill"}, {"group": ""}])
-def test_a_chosen_column_of_blocks_leaves_the_blocks_of_others(details):
-    file = known("Plate,Group,On hold\nA1,guests,no", "blocked=On hold")
-    plan = ImportPlan(file, [entry_of("A1", Ticket(is_denied=True, **details))], NOW_MS)
-    assert [it.reason.code for it in plan.left_out] == ["stays_denied"]
 
 
 def test_taught_words_do_not_answer_for_the_title():

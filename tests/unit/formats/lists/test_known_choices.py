@@ -37,7 +37,7 @@ def test_a_flag_does_not_unblock_what_the_header_says_is_blocked() -> None:
 
 def test_a_flag_may_unblock_a_word_in_a_column_that_the_user_has_chosen() -> None:
     text = "Plate,Xyz\nA1,yes\nA2,x"
-    assert denials(text, "blocked=Xyz", words=("x=allow",)) == [True, None]
+    assert denials(text, "blocked=Xyz", words=("x=allow",)) == [True, False]
 
 
 def test_a_flag_can_deny_a_group_that_is_a_number() -> None:

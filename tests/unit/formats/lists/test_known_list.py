@@ -51,7 +51,7 @@ def test_a_list_without_a_header_has_a_plate_in_each_line() -> None:
 def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
     for data in (text, text.encode("cp1252")):
         (row,) = rows(data)
-        assert row[1:] == (f"A1{REGION_MARK}D", True, NEW_YEAR_MS, "season", "unpaid", Terms())
+        assert row[1:7] == (f"A1{REGION_MARK}D", True, NEW_YEAR_MS, "season", "unpaid", Terms())
 
 
 def test_unused_columns_are_reported() -> None:
@@ -150,7 +150,7 @@ def test_the_deny_flag_wins_or_stops_the_import() -> None:
 def test_a_name_that_is_like_a_denial_is_kept_once_it_is_explained() -> None:
     options = ReadOptions(choices=Choices(words=(("black", "allow"),)), guesses_holder=True)
     (row,) = KnownList(io.BytesIO(b"plate,name\nA1,Black"), options, NOW_MS).rows
-    assert row[-1] == Terms(holder="Black")
+    assert row.terms == Terms(holder="Black")
 
 
 def test_the_plate_column_is_chosen_by_its_values() -> None:
@@ -164,7 +164,7 @@ def test_terms_are_read_and_the_plates_of_one_row_share_them() -> None:
     )
     terms = Terms(local_ms("2026-09-01"), "mon-fri", "08:00-18:00", "Europe/Berlin", "17")
     assert (second.plate, first.terms, second.terms) == ("QZ200BB", terms, terms)
-    assert plates("plate,permit\nA1,resident\n")[0][4:] == ("resident", None, Terms())
+    assert plates("plate,permit\nA1,resident\n")[0][4:7] == ("resident", None, Terms())
 
 
 @pytest.mark.parametrize("text", ["never", "N/A", "-", "0000-00-00", "1970-01-01", "30.12.1899"])
@@ -198,7 +198,7 @@ def test_a_holder_is_guessed_only_on_request(
     assert plates(text, *columns)[0].terms.holder == taken
     options = ReadOptions(choices=Choices.parse(columns, (), KNOWN_PLATES), guesses_holder=True)
     (row,) = KnownList(io.BytesIO(text.encode()), options, NOW_MS).rows
-    assert row[-1] == Terms(holder=guessed)
+    assert row.terms == Terms(holder=guessed)
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import os
 import pytest
 
 from parkingd.cli.text.list_changes import change_lines
-from parkingd.core.cars.tickets import Ticket
+from parkingd.core.cars.tickets import EXPLICIT, Ticket
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
@@ -23,6 +23,8 @@ LOCAL_ZONE = zone_name(stored_zone("", os.environ))
 SEASON = Ticket(False, END_MS, "season", "bay 12", None, "sat", "", "Japan", "P17", "Flat 12")
 RENEWAL = SEASON._replace(from_ms=END_MS, until_ms=NEXT_END_MS, reason="bay 13")
 BLOCK = Ticket(True, group="season")
+NONE = ([], [])
+"""No early and no late removal."""
 
 
 def planned(
@@ -101,7 +103,10 @@ def test_replacing_removes_only_the_tickets_of_the_group() -> None:
         f"A5{REGION_MARK}D": [BLOCK],
     }
     plan = planned("plate,group,from\nA1,season,", "Season", **listed)
-    assert plan.removals == [("A2", None), ("A4", END_MS), ("A1", END_MS)]
+    assert plan.removals == (
+        [],
+        [("A2", None, False), ("A4", END_MS, False), ("A1", END_MS, False)],
+    )
     kept, *others = plan.warnings
     assert kept == "kept, because listed with and without a region: A5"
     assert [it.code for it in others] == ["also_removed", "dates_changed", "holder_has_others"]
@@ -109,7 +114,7 @@ def test_replacing_removes_only_the_tickets_of_the_group() -> None:
 
 def test_an_unreadable_row_prevents_every_removal() -> None:
     plan = planned("plate,group\nA1,season\nA2 (new),season", "season", A2=[SEASON])
-    assert (plan.removals, len(plan.writes)) == ([], 1)
+    assert (plan.removals, len(plan.writes)) == (NONE, 1)
 
 
 @pytest.mark.parametrize("text", ["", "plate\n", "plate,group\nA1,staff"])
@@ -157,13 +162,13 @@ def test_most_guests_may_come_by_train(has_holders: bool) -> None:
 def test_a_file_that_has_lost_cars_removes_nobody(rows: str, has_holders: bool) -> None:
     text = f"group,holder,plate,note\ng,Flat 0,QZ100,\n{rows}"
     plan = planned(text, "g", **flats(has_holders=has_holders))
-    assert (plan.removals, type(plan.left_out[0])) == ([], BadRow)
+    assert (plan.removals, type(plan.left_out[0])) == (NONE, BadRow)
     assert plan.warnings[0].startswith("nothing is removed")
 
 
 def test_an_empty_or_wrong_column_removes_nobody() -> None:
     empty = planned("group,plate\ng,", "g", **flats())
-    assert (empty.removals, empty.left_out) == ([], [BadRow(2, "the plate is missing")])
+    assert (empty.removals, empty.left_out) == (NONE, [BadRow(2, "the plate is missing")])
     with pytest.raises(UsageError) as refused:
         planned("group,licence,car\ng,L700,QZ100\ng,L701,QZ101\ng,L702,QZ102", "g", **flats())
     assert "--column plate=car" in refused.value.hint
@@ -173,7 +178,7 @@ def test_a_taught_word_lifts_no_block_and_stops_no_removal() -> None:
     file = known("plate,group,status\nA1,season,confirmed", words=("confirmed=allow",))
     entries = [{"plate": "A1", **period_item(BLOCK)}, {"plate": "A2", **period_item(SEASON)}]
     plan = ImportPlan(file, [it | {"later": []} for it in entries], NOW_MS, "season")
-    assert (plan.writes, plan.removals, type(plan.left_out[0])) == ([], [("A2", None)], SkippedRow)
+    assert (plan.writes, list(plan.dropped), type(plan.left_out[0])) == ([], ["A2"], SkippedRow)
 
 
 def test_replacing_moves_a_booking_that_has_not_begun() -> None:
@@ -182,7 +187,7 @@ def test_replacing_moves_a_booking_that_has_not_begun() -> None:
     )
     (booking,) = plan.writes[0].after
     assert (booking.start, booking.holder) == (local_ms("2029-01-01"), "Flat 12")
-    assert plan.removals == [("A1", END_MS)]
+    assert plan.removals == ([], [("A1", END_MS, False)])
 
 
 def test_allowing_a_plate_with_a_region_names_the_denial_that_it_passes() -> None:
@@ -192,7 +197,7 @@ def test_allowing_a_plate_with_a_region_names_the_denial_that_it_passes() -> Non
 
 def test_a_chosen_column_of_blocks_lifts_no_block_for_a_row_that_is_denied_elsewhere() -> None:
     plan = planned("plate,xyz,status\nA1,no,blocked", None, "blocked=xyz", A1=[BLOCK])
-    assert plan.writes[0].after == [BLOCK]
+    assert plan.writes[0].after == [BLOCK._replace(block_source=EXPLICIT)]
 
 
 def test_an_expired_denial_does_not_keep_a_row_out() -> None:
@@ -202,7 +207,7 @@ def test_an_expired_denial_does_not_keep_a_row_out() -> None:
 
 def test_a_later_row_does_not_end_the_denial_of_another_row_without_saying_so() -> None:
     plan = planned("plate,access,from\nA1,deny,\nA1,,2027-01-01")
-    assert [it.after for it in plan.writes] == [[Ticket(True)]]
+    assert [it.after for it in plan.writes] == [[Ticket(True, block_source=EXPLICIT)]]
 
 
 def test_the_order_of_a_plates_rows_does_not_matter() -> None:

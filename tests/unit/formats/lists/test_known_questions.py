@@ -60,7 +60,7 @@ def test_an_answer_about_the_ends_leaves_the_doubt_about_the_starts():
 def test_each_column_of_yes_and_no_has_its_own_sense():
     text = "Plate,Revoked,Status paid\nA1,yes,yes\nA2,no,no\nA3,no,yes"
     assert "--column blocked=Revoked" in hint(text)
-    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, None]
+    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, False]
     assert '--word ""=deny' in hint("Plate,Paid\nA1,x\nA2,", "access=Paid")
 
 

@@ -115,7 +115,7 @@
  * @typedef {{plate: string, time: string, gate: number, dot: Dot, alike: Stay[]}} UnmatchedExit
  * @typedef {{access: string, group: string, reason: string, until: string | null,
  *   valid_from: string | null, days: string, hours: string, zone: string,
- *   permit: string, holder: string}} Ticket
+ *   permit: string, holder: string, block_source?: string}} Ticket
  * @typedef {Ticket & {plate: string, ticket_ends?: string | null,
  *   parts?: Ticket[],
  *   later: Ticket[], state?: string,
@@ -133,6 +133,7 @@
  *   removals: {plate: string, period: string | null}[],
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
+ *   early_removals: number,
  *   left_out: FailedRow[], warnings: string[], question: Question | null}} ListPreview
  * @typedef {{accepted: number, skipped: number, failed: FailedRow[],
  *   warnings: string[]}} ImportResult

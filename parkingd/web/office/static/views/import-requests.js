@@ -1,9 +1,10 @@
 /** The requests that apply a previewed import of known plates. */
 
-import { change, post } from "../api/client.js";
+import { post } from "../api/client.js";
 import { showError, showRemarks } from "../app/actions.js";
 import { remarkOf, remarksIn } from "../text/problems.js";
 import { t } from "../text/translate.js";
+import { removeIfListed } from "./period-writes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
 
@@ -48,28 +49,36 @@ function batchesOf(periods) {
  * @param {ListPreview} preview
  * @param {(done: number) => boolean} goesOn Asked before each request.
  */
-export async function send({ items, changes, removals, unchanged }, goesOn) {
+export async function send(preview, goesOn) {
+  const { items, changes, removals, unchanged, early_removals: earlyCount } = preview;
   const inFile = new Set(items.map((item) => item.plate));
   const changed = new Set(changes.map((it) => it.plate));
   const writes = items.filter(({ plate }) => changed.has(plate));
   const dropped = new Set([...changed].filter((plate) => !inFile.has(plate)));
   const total = { accepted: 0, removed: 0, unchanged };
   const warnings = new Map();
-  const requests = removals.map((removal) => async () => {
-    await change("list_remove", removal);
+  let hasFailures = false;
+  /** @param {ListPreview["removals"][number]} removal */
+  const removing = (removal) => async () => {
+    // A refused row may be the new plate of a holder.
+    if (hasFailures)
+      return void warnings.set("", { code: "nothing_removed", text: "", values: {} });
+    await removeIfListed(removal);
     if (dropped.delete(removal.plate)) total.removed += 1;
-  });
+  };
+  const requests = removals.slice(0, earlyCount).map(removing);
   for (const rows of batchesOf(writes)) {
     requests.push(async () => {
       const answer = await post("list_rows", { rows });
       const saved = new Set(rows.map((row) => row.plate));
       for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
       total.accepted += saved.size;
+      hasFailures ||= answer.failed.length > 0;
       for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
         if (![...SHOWN, OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
     });
   }
-  for (const request of requests) {
+  for (const request of [...requests, ...removals.slice(earlyCount).map(removing)]) {
     if (!goesOn(total.accepted + total.removed)) return showError(t("import.stopped", total));
     await request();
   }

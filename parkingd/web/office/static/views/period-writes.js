@@ -54,14 +54,22 @@ export function block(plate, fields) {
 }
 
 /**
- * Removes a plate, or only the stored period with this start. It may be gone already.
+ * Removes a plate, or only the stored period with this start.
  * @param {string} plate
  * @param {number} [period]
+ */
+export function remove(plate, period) {
+  return removeIfListed({ plate, period: period && new Date(period) });
+}
+
+/**
+ * Sends a `list_remove` whose plate or period may be gone already.
+ * @param {Record<string, unknown>} removal
  * @returns {Promise<Change>}
  */
-export async function remove(plate, period) {
+export async function removeIfListed(removal) {
   try {
-    return await change("list_remove", { plate, period: period && new Date(period) });
+    return await change("list_remove", removal);
   } catch (error) {
     if (error instanceof RequestError && error.code === "not_listed") return {};
     throw error;

@@ -47,7 +47,11 @@ function difference({ change, before, after, takes_away: takesAway }) {
     const value = h("b", { class: takesAway && "bad" }, now);
     return old !== now && h("p", {}, `${t(label)}: ${old} → `, value);
   }).filter(Boolean);
-  return lines.length > 0 ? lines : t("import.times");
+  if (lines.length > 0) return lines;
+  const source = (/** @type {Change["after"][number]} */ it) => it.block_source ?? "";
+  return t(
+    factText(before, source) === factText(after, source) ? "import.times" : "import.explicit",
+  );
 }
 
 /** @param {number} count */

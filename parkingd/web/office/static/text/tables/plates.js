@@ -226,6 +226,10 @@ export const PLATES = {
   "import.unchanged": { en: "Unchanged: {unchanged}", de: "Unverändert: {unchanged}" },
   "import.then": { en: "; then ", de: "; danach " },
   "import.times": { en: "Another start or time of day", de: "Anderer Beginn oder andere Uhrzeit" },
+  "import.explicit": {
+    en: "No answer about a word or column lifts this block any more",
+    de: "Keine Antwort zu einem Wort oder einer Spalte hebt diese Sperre mehr auf",
+  },
   "import.outdated": {
     en: "The list has changed meanwhile. Check the new preview, and confirm again.",
     de: "Die Liste hat sich inzwischen geändert. Prüfen und bestätigen Sie die neue Vorschau.",

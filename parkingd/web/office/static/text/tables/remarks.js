@@ -102,6 +102,22 @@ export const REMARKS = {
     en: "No longer blocked: {plates}.",
     de: "Nicht mehr gesperrt: {plates}.",
   },
+  "remark.blocks_stay": {
+    en: "These blocks stay, because no such file has set them in this group: {plates}.",
+    de: "Diese Sperren bleiben, weil keine solche Datei sie in dieser Gruppe gesetzt hat: {plates}.",
+  },
+  "remark.ignored_stay_valid": {
+    en: "Still valid, although their rows are skipped: {plates}. “Replace this group” removes them.",
+    de: "Weiter gültig, obwohl ihre Zeilen übersprungen werden: {plates}. „Diese Gruppe ersetzen“ entfernt sie.",
+  },
+  "remark.end_far_ahead": {
+    en: "An end is over 100 years ahead: {ends}. Check the year.",
+    de: "Ein Ende liegt mehr als 100 Jahre in der Zukunft: {ends}. Bitte das Jahr prüfen.",
+  },
+  "remark.hours_pass_midnight": {
+    en: "The hours {typed} are read as {read}, until the next day. For the same day, write {meant}.",
+    de: "Die Zeiten {typed} gelten als {read}, bis zum nächsten Tag. Für denselben Tag: {meant}.",
+  },
   "remark.details_replaced": {
     en: "Earlier details were replaced.",
     de: "Frühere Angaben wurden ersetzt.",
