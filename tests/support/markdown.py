@@ -50,6 +50,7 @@ def words(line: str) -> list[str]:
 
 
 def shell_lines(page: Path) -> Iterator[str]:
-    yield from (line for body in blocks(page, "sh") for line in body.splitlines())
+    for body in blocks(page, "sh"):
+        yield from body.replace("\\\n", "").splitlines()
     for body in blocks(page, "console"):
         yield from (line for line in body.splitlines() if line.startswith("$ "))

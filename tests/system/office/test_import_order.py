@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.core.plates.normalization import REGION_MARK
 from tests.support.polling import until
 from tests.system.office.attended_lot import attended_lot
 from tests.system.office.browser import PROGRAM
@@ -52,7 +53,7 @@ def test_a_refused_row_stops_the_removals(tmp_path: Path) -> None:
         desk.evaluate(SPOIL_ROWS)
         replace_staff(desk, file)
         desk.sees("Nothing is removed")
-        until(lambda: has("QA111", "QR333", "QR333ːD"), "the old plates stay")
+        until(lambda: has("QA111", "QR333", f"QR333{REGION_MARK}D"), "the old plates stay")
 
         lot.last.read("list", "remove", "QR333")
         lot.last.read("list", "add", "QR333", "--group", "staff")
@@ -61,5 +62,5 @@ def test_a_refused_row_stops_the_removals(tmp_path: Path) -> None:
         desk.click("Import")
         desk.choose_file(file)
         replace_staff(desk, file)
-        until(lambda: has("QN222", "QR333ːD"), "only the old plates are removed")
+        until(lambda: has("QN222", f"QR333{REGION_MARK}D"), "only the old plates are removed")
         assert desk.faults() == []

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from parkingd.core.plates.normalization import REGION_MARK
 from tests.support.polling import until
 
 NIGHTLY = ("--word", "paid=allow", "--word", "overdue=deny")
@@ -52,5 +53,5 @@ def test_a_plate_gets_its_region_at_a_node_of_either_version(cluster, previous, 
     for node in (old, new):
         importing(node, file, "plate\nABC123\nDEF456\n", *flags)
         importing(node, file, "plate,region\nABC123,D\n", *flags)
-        assert [it["plate"] for it in node.read("list")["items"]] == ["ABC123ːD"]
+        assert [it["plate"] for it in node.read("list")["items"]] == [f"ABC123{REGION_MARK}D"]
         until(lambda: are_equal(old, new), "equal replicas")
