@@ -10,7 +10,7 @@ import time
 from collections.abc import Iterable
 from typing import Final, TypeAlias
 
-from parkingd.cli.commands.list_reading import show_reading, understood
+from parkingd.cli.commands.list_reading import refusal_hint, show_reading, understood
 from parkingd.cli.commands.row_tally import Phrases, Tally, summarise
 from parkingd.cli.session.ctl_session import Session, exit_status, report
 from parkingd.cli.text.error_text import message
@@ -55,7 +55,7 @@ def import_list(session: Session, flags: PlateRow) -> int:
         try:
             known = KnownList(source, options, now_ms)
         except UsageError as error:
-            refusal = Trouble(ErrorCode.USAGE, str(error), error.hint)
+            refusal = Trouble(ErrorCode.USAGE, str(error), refusal_hint(error))
             report(session.err, session.wants_json, refusal, is_whole=True)
             return exit_status(refusal.code)
     present = session.call_batch("list", {})
@@ -88,6 +88,7 @@ def import_list(session: Session, flags: PlateRow) -> int:
         if remarks := remarks_of(body["warnings"]):
             body["remarks"] = list(map(to_fields, remarks))
         body["understood"] = understood(known)
+        body["table"] = to_fields(known.table)
     phrases = Phrases("plate", "the list was not changed", "unchanged entries are skipped")
     return summarise(session, tally, body, trouble, phrases)
 

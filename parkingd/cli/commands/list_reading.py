@@ -3,32 +3,35 @@
 from __future__ import annotations
 
 from parkingd.cli.session.ctl_session import Session
+from parkingd.cli.text.column_table import table_lines
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.times import local_time
+from parkingd.core.remarks import code_of
+from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.formats.lists.choices import JOINED, column_flag
+from parkingd.formats.lists.choices import RefusedList
+from parkingd.formats.lists.column_remarks import COLUMN_CODES
 from parkingd.formats.lists.known_list import KnownList, PlateRow
 
 
 def show_reading(session: Session, known: KnownList, warnings: list[str]) -> None:
     """Print to standard error how the file was read, and the warnings of the import."""
     _print_format(session, known)
-    session.warn(warnings, _column_hints(known), is_whole=True)
+    for line in table_lines(known.table):
+        print(f"  {line}", file=session.err)
+    session.warn((it for it in warnings if code_of(it) not in COLUMN_CODES), is_whole=True)
+
+
+def refusal_hint(error: UsageError) -> str:
+    """The hint of a refusal, and the table: with the answers, the next run imports the file."""
+    if isinstance(error, RefusedList) and error.table:
+        return "\n".join((error.hint, *table_lines(error.table)))
+    return error.hint
 
 
 def understood(known: KnownList) -> Document:
     """How the file was read, for the JSON output."""
     return {"form": known.form, "columns": known.columns, "unused": list(known.unused)}
-
-
-def _column_hints(known: KnownList) -> list[str]:
-    """The hint for the warning about unused columns: the flags that would read those columns."""
-    if known.advice:
-        return ["; ".join(known.advice)]
-    flags = [column_flag(field, "COLUMN") for field in JOINED if field not in known.columns]
-    return (
-        [f"to keep a name or a note, add {' or '.join(flags)}"] if known.offered and flags else []
-    )
 
 
 def _print_format(session: Session, known: KnownList) -> None:
@@ -40,8 +43,6 @@ def _print_format(session: Session, known: KnownList) -> None:
     if known.without_car:
         count += f", {len(known.without_car)} without a car"
     lines = [f"{session.args.file}: {count}, {known.form}"]
-    if known.columns:
-        lines.append(", ".join(f"{what} from {name!r}" for what, name in known.columns.items()))
     first = next((row for row in rows if isinstance(row, PlateRow)), None)
     if first is not None:
         entry = f"line {first.line}: {first.plate} " + (

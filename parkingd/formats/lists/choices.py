@@ -9,9 +9,12 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from parkingd.errors import UsageError
+
+if TYPE_CHECKING:  # Every command loads this module, and dataclasses are slow to load.
+    from parkingd.protocol.api.list_table import ListTable
 
 DAY_FIRST: Final = "day-first"
 MONTH_FIRST: Final = "month-first"
@@ -189,25 +192,23 @@ class ShownColumn(NamedTuple):
     """Whether its cells are about access, and not free text."""
 
 
-class UnclearList(UsageError):
+class RefusedList(UsageError):
+    """The refusal of a list, with its columns as far as they are understood."""
+
+    header: Sequence[ShownColumn] = ()
+    table: ListTable | None = None
+
+
+class UnclearList(RefusedList):
     """A refusal with the possible answers, for a caller that can ask its user."""
 
     def __init__(
-        self,
-        message: str,
-        hint: str,
-        answers: Iterable[Answer],
-        column: str | None = None,
-        values: Sequence[str] = (),
+        self, message: str, hint: str, answers: Iterable[Answer], column: str | None = None
     ) -> None:
         super().__init__(message, hint)
         self.answers = tuple(answers)
         self.column = column
-        """The column of the unclear word or of ``values``, if the question has such cells."""
-        self.values = values
-        """Some cells that are not understood, and so limit no car."""
-        self.header: Sequence[ShownColumn] = ()
-        """All columns of the file, as far as they are understood."""
+        """The column of the unclear word, if the question is about one."""
 
 
 def unclear_column(column: str, why: str, *fields: str) -> UnclearList:

@@ -1,16 +1,16 @@
 """Decides what each column of a list of known plates holds, by its name and by its values.
 
-The user's choices come first. `known_questions` and `known_doubts` examine what is left unclear.
+The user's choices come first. `known_questions` examines what is left unclear.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, unescape_formula
-from parkingd.formats.lists.access_words import Access, access_of, codes_of
+from parkingd.formats.lists.access_words import DENIALS, Access, access_of, codes_of
 from parkingd.formats.lists.choices import IGNORE, JOINED, Choices
 from parkingd.formats.lists.column_names import Name, name_of, plain, words_of
 from parkingd.formats.lists.known_access import ACCESS_FIELDS, apply_words, detect_access
@@ -105,6 +105,10 @@ class Layout:
         unknown = (it for it in words if access_of(it, is_about_access=False) is Access.UNCLEAR)
         return [it for it in unknown if not is_blank(it)]
 
+    def doubtful_words(self, column: Column) -> list[str]:
+        """The cells with a word of denial that block no car, because they are a name or a note."""
+        return [word for word, it in self.access.get(column, {}).items() if it is Access.DOUBTFUL]
+
     def guess_holder(self) -> None:
         """If no column is read as the holder yet, choose the columns whose names suggest one."""
         named = {it.name: it for it in self.free if it.words}
@@ -130,6 +134,21 @@ class Layout:
         fields = () if self.is_export else (*LIMITS, "region", "zone", "group", "permit")
         cells = (column.cell(record) for column, it in self.fields.items() if it in fields)
         return next(filter(is_error, cells), None)
+
+    def bare_lines(self, records: Sequence[Record]) -> Iterator[int]:
+        """The lines that have only a car, below a fuller row with a block or an expiry. A
+        spreadsheet writes merged cells to a text file in that way."""
+        ends = self.having("until")
+        shared = {*self.having("holder"), *ends, *self.access}
+        shared.update(it for it in self.unused if it.has_blanks)
+        is_below_limit = False
+        for record in records:
+            if filled_count := sum(bool(it.cell(record)) for it in shared):
+                meanings = (words[it.cell(record)] for it, words in self.access.items())
+                has_limit = not DENIALS.isdisjoint(meanings) or any(it.cell(record) for it in ends)
+                is_below_limit = has_limit and filled_count > 1
+            elif is_below_limit and any(it.cell(record) for it in self.cars):
+                yield record.line
 
     def _take(self, field: str, columns: Sequence[Column]) -> None:
         self.fields |= dict.fromkeys(columns, field)

@@ -36,12 +36,14 @@ from parkingd.errors import UsageError
 from parkingd.formats.lists.access_words import DENIALS, Access, denial_in
 from parkingd.formats.lists.choices import (
     DAY_FIRST,
+    FEW_WORDS_MAX,
     IGNORE,
     KNOWN_PLATES,
     MONTH_FIRST,
     NO_CHOICES,
     Answer,
     Choices,
+    RefusedList,
     ShownColumn,
     UnclearList,
     folded,
@@ -49,6 +51,8 @@ from parkingd.formats.lists.choices import (
     word_flag,
 )
 from parkingd.formats.lists.column_names import names_of, plain
+from parkingd.formats.lists.column_remarks import about_tags, cells_in_doubt, doubt_about
+from parkingd.formats.lists.column_table import column_table
 from parkingd.formats.lists.column_values import is_empty
 from parkingd.formats.lists.known_cells import (
     could_be_several,
@@ -60,7 +64,6 @@ from parkingd.formats.lists.known_cells import (
     tags_in,
 )
 from parkingd.formats.lists.known_columns import Layout
-from parkingd.formats.lists.known_doubts import advice, bare_lines, doubts, guesses
 from parkingd.formats.lists.known_names import is_known_name
 from parkingd.formats.lists.known_questions import questions
 from parkingd.formats.lists.known_tables import Tables, too_long
@@ -167,8 +170,6 @@ class KnownList:
         """The column names for each field that is read."""
         self.car_columns: dict[str, str] = {}
         """The columns that name the cars, each with ``plate`` or ``tag``."""
-        self.advice: dict[str, None] = {}
-        """Hints on how to import the unused columns, as an ordered set."""
         self.unused: dict[str, None] = {}
         self.offered: dict[str, str] = {}
         """The columns that have no certain meaning, each with ``holder`` or `IGNORE`."""
@@ -176,8 +177,8 @@ class KnownList:
         """By line, the fields of `Ticket` that have neither a column nor a flag."""
         self.rows: list[FileRow] = []
         self.header: list[ShownColumn] = []
-        self.doubts: list[UnclearList] = []
-        """The questions that do not refuse the file. Each is also a warning."""
+        self.doubts: dict[str, list[str]] = {}
+        """By column, some of its `cells_in_doubt`."""
         self.without_car: dict[int, list[str]] = {}
         """By line, the holder and the cells of each row that has no car."""
         self.ignored: list[PlateRow] = []
@@ -210,7 +211,10 @@ class KnownList:
         self._layouts = self._find_layouts(self._tables.by_names)
         self.is_export = not options.is_denied and all(it.is_export for _, it in self._layouts)
         """Whether ``list export`` wrote the file, and no flag overrides its access."""
-        if refusals := list(self._read_all()):
+        refusals = list(self._read_all())
+        admitted = {line for line, it in self._denials.items() if not (it or options.is_denied)}
+        self.table = column_table(self._layouts, admitted)
+        if refusals:
             raise self._one_refusal(refusals)
         self._add_warnings()
         if options.is_denied:
@@ -221,7 +225,7 @@ class KnownList:
         for _, layout in self._layouts:
             yield from (it for it in layout.columns if it not in (*layout.cars, *layout.chosen))
 
-    def _read_all(self) -> Iterator[UsageError]:
+    def _read_all(self) -> Iterator[RefusedList]:
         """Read the rows, and yield everything that the user must settle."""
         for _, layout in self._layouts:
             yield from questions(layout, self._now_ms)
@@ -237,16 +241,11 @@ class KnownList:
         if not unclear:  # Otherwise an answer may deny a row.
             yield from self._check_titles()
 
-    def _one_refusal(self, refusals: Sequence[UsageError]) -> UsageError:
-        """The first refusal, with a further line of its hint for each other one and each doubt.
-        After the answers, a doubt would only be a warning of an import that is done."""
+    def _one_refusal(self, refusals: Sequence[RefusedList]) -> RefusedList:
+        """The first refusal, with a further line of its hint for each other one."""
         first, *others = {str(it): it for it in refusals}.values()
-        asked = {answer for it in refusals if isinstance(it, UnclearList) for answer in it.answers}
-        lines = [f"also, {it}; {it.hint}" for it in others]
-        lines += [f"warning: {it}; {it.hint}" for it in self.doubts if asked.isdisjoint(it.answers)]
-        first.hint = "\n".join((first.hint, *lines))
-        if isinstance(first, UnclearList):
-            first.header = self.header
+        first.hint = "\n".join((first.hint, *(f"also, {it}; {it.hint}" for it in others)))
+        first.header, first.table = self.header, self.table
         return first
 
     # --- columns -------------------------------------------------------------------------
@@ -275,7 +274,6 @@ class KnownList:
         for layout in with_cars.values():
             self._describe(layout)
         self.header = list({it.column: it for it in self.header}.values())
-        self.doubts = list({str(it): it for it in self.doubts}.values())
         return [(tables[names], layout) for names, layout in with_cars.items()]
 
     def _describe(self, layout: Layout) -> None:
@@ -300,9 +298,9 @@ class KnownList:
             self.header.append(
                 ShownColumn(it.reference, it.name, layout.meaning(it), example, has_statuses)
             )
-        self.advice |= dict.fromkeys(advice(layout))
-        self._guesses |= dict.fromkeys(guesses(layout))
-        self.doubts += doubts(layout)
+            if cells := cells_in_doubt(layout, it)[:FEW_WORDS_MAX]:
+                self.doubts[it.reference] = [cell[:_EXAMPLE_LENGTH_MAX] for cell in cells]
+        self._guesses |= dict.fromkeys(about_tags(layout))
         names = [it.name for it in layout.columns if it.name]
         chosen = self._options.choices.column_names
         is_known = any(is_known_name(it) or folded(it) in chosen for it in names)
@@ -312,7 +310,7 @@ class KnownList:
             if word := denial_in(it.name):
                 self._denying_titles.append((0, it.name, word))
 
-    def _date_order(self) -> Generator[UsageError, None, str | None]:
+    def _date_order(self) -> Generator[RefusedList, None, str | None]:
         """Whether the day or the month comes first. Yields a question if that matters and neither
         the header nor the dates show it."""
         given = self._options.dates
@@ -329,7 +327,7 @@ class KnownList:
             for word in column.words:
                 dates.observe(word)
         if dates.is_ambiguous and dates.order is None:
-            yield UsageError(
+            yield RefusedList(
                 Coded(
                     f"{dates.ambiguous} is ambiguous: no other date shows whether the day or"
                     " the month comes first",
@@ -337,6 +335,7 @@ class KnownList:
                 ),
                 "add --dates day-first or --dates month-first",
             )
+            return DAY_FIRST  # The file is refused, but its rows still count in the table.
         contrary = dates.month_first if given == DAY_FIRST else dates.day_first
         if given and contrary and dates.is_ambiguous:
             text = f"{dates.ambiguous} is read as {given}, although {contrary} has the other order"
@@ -348,7 +347,6 @@ class KnownList:
     def _read(self, records: list[Record], layout: Layout) -> Iterator[UnclearList]:
         """Add the rows of one table. Yields a question for each column with unclear words."""
         unclear: dict[str, dict[str, int]] = {}
-        doubtful: dict[str, dict[str, int]] = {}
         self._matched.update(folded(word) for words in layout.access.values() for word in words)
         stated = {"is_denied", *layout.fields.values(), *self._options.flagged}
         unmentioned = tuple(name for name in KNOWN_FIELDS if name.removesuffix("_ms") not in stated)
@@ -367,9 +365,8 @@ class KnownList:
             if not has_cars or access in DENIALS or self._options.is_denied:
                 continue
             for column, meaning in said.items():
-                if meaning in (Access.UNCLEAR, Access.DOUBTFUL):
-                    found = unclear if meaning is Access.UNCLEAR else doubtful
-                    lines = found.setdefault(column.reference, {})
+                if meaning is Access.UNCLEAR:
+                    lines = unclear.setdefault(column.reference, {})
                     lines.setdefault(column.cell(record), record.line)
         chosen = {it.reference for it in layout.chosen}
         for name, lines in unclear.items():
@@ -377,8 +374,6 @@ class KnownList:
             if error := next(filter(is_error, lines), None):
                 question.hint = f"{error_reason(error)}; otherwise {question.hint}"
             yield question
-        for name, lines in doubtful.items():
-            self.doubts.append(unclear_words(name, lines, KNOWN_PLATES, is_chosen=True))
 
     def _add_without_car(self, record: Record, layout: Layout) -> None:
         names = record.names or ()
@@ -567,14 +562,14 @@ class KnownList:
             text = f"unused columns: {', '.join(self.unused)} (they limit no car)"
             self.warnings.append(Coded(text, "unused_columns"))
         self.warnings += self._guesses
-        bare = [line for table in self._layouts for line in bare_lines(*table)]
+        bare = [line for records, it in self._layouts for line in it.bare_lines(records)]
         if named := shortened(bare):
             text = (
                 f"rows {named} have only a car, and do not get the block or expiry of the row"
                 " above; if their cells were merged, import the workbook or fill them in"
             )
             self.warnings.append(Coded(text, "rows_bare", lines=named))
-        self.warnings += [Coded(f"{it}; {it.hint}", "column_in_doubt") for it in self.doubts]
+        self.warnings += map(doubt_about, self.doubts)
         if cells := shortened(self._split_cells):
             text = f"read as several cars of one holder: {cells}"
             self.warnings.append(Coded(text, "cells_split", cells=cells))

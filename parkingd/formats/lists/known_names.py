@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final
 
-from parkingd.formats.lists.column_names import name_of, names_of, plain, without_filler, words_of
+from parkingd.formats.lists.column_names import name_of, names_of, plain, without_filler
 
 _UNTIL: Final = names_of(
     "until valid_until valid_to valid_thru valid_through expires expires_on expiry expiry_date",
@@ -62,7 +62,6 @@ _TAGS: Final = names_of(
     "tag tag_id tag_uid uid rfid rfid_tag rfid_uid rfid_card card card_id card_uid badge badge_id",
     "fob key_fob epc chip transponder Karte Karten",
 )
-_PERSONS: Final = names_of("name owner holder driver tenant resident member customer master")
 _FIRST_NAMES: Final = names_of("first_name given_name forename Vorname prénom nombre nome voornaam")
 _HOLDERS: Final = names_of(
     "last_name surname family_name Nachname Familienname apellido apellidos cognome achternaam",
@@ -140,13 +139,6 @@ def likely_holder(names: Sequence[str]) -> list[str]:
         if matches:
             chosen.append(matches[0])
     return chosen
-
-
-def may_name_person(name: str) -> bool:
-    """Whether a word of this column's name suggests a person. That is enough only for advice."""
-    words = words_of(name)
-    is_number = without_filler(name) != plain(name).removesuffix("s") or "id" in words
-    return not is_number and any(it in _PERSONS for it in words)
 
 
 def names_tags(name: str) -> bool:

@@ -45,13 +45,13 @@ def questions(layout: Layout, now_ms: int) -> Iterator[UnclearList]:
         if field in LIMITS and column.words:
             why = "may limit an entry, but its name is unknown"
             if column.has_yes_or_no and not column.has_dates:
-                yield about_yes_or_no(column)
+                yield _about_yes_or_no(column)
             else:
-                fields = date_fields(layout, column) if field == "until" else _open(layout, field)
+                fields = _date_fields(layout, column) if field == "until" else _open(layout, field)
                 yield unclear_column(column.reference, why, *fields)
         elif _has_expiries(layout, column, now_ms):
             why = "has dates that may be expiries or starts"
-            yield unclear_column(column.reference, why, *date_fields(layout, column))
+            yield unclear_column(column.reference, why, *_date_fields(layout, column))
         elif not is_known and (word := _status_word(layout, column)):
             yield unclear_column(column.reference, f"may block cars: it has {word!r}", "access")
 
@@ -123,22 +123,22 @@ def _about_shared_codes(layout: Layout) -> Iterator[UnclearList]:
     counts = Counter(word for words in unclear.values() for word in words)
     for column, words in unclear.items():
         if column not in layout.chosen and any(counts[it] > 1 for it in words):
-            yield about_yes_or_no(column)
+            yield _about_yes_or_no(column)
 
 
-def about_yes_or_no(column: Column, why: str = "says yes or no, and may block cars") -> UnclearList:
+def _about_yes_or_no(column: Column) -> UnclearList:
     """The question whether a yes in this column blocks a car, or lets it in."""
     fields = ("blocked", "access", IGNORE)
     blocked, access, ignore = (column_flag(it, column.reference) for it in fields)
     return UnclearList(
-        f"the column {column.label!r} {why}",
+        f"the column {column.label!r} says yes or no, and may block cars",
         f"add {blocked} if yes blocks a car, {access} if yes lets it in, or {ignore} to leave it"
         " out",
         (Answer(column.reference, None, it) for it in fields),
     )
 
 
-def date_fields(layout: Layout, column: Column) -> list[str]:
+def _date_fields(layout: Layout, column: Column) -> list[str]:
     """The fields that this column of dates may be, the more likely one first."""
     if column.has_clocks:
         return ["until", "from"]
@@ -154,15 +154,10 @@ def _open(layout: Layout, *fields: str) -> list[str]:
     return [it for it in fields if it not in layout.chosen.values()]
 
 
-def may_expire(layout: Layout, column: Column) -> bool:
-    """Whether the file would have no expiries, unless this column has them."""
-    return not layout.having("until") and name_of(column.name) is not Name.ENTRY_TIME
-
-
 def _has_expiries(layout: Layout, column: Column, now_ms: int) -> bool:
-    """Whether the dates of this unused column are too likely to be expiries for a mere warning.
+    """Whether the dates of this unused column are too likely to be expiries to be left out.
     Under an unknown name, only a future date tells expiries from dates of creation."""
-    if not may_expire(layout, column):
+    if layout.having("until") or name_of(column.name) is Name.ENTRY_TIME:
         return False
     if not column.name or name_of(column.name) is Name.EXIT_TIME:
         has_header = any(it.name for it in layout.columns)

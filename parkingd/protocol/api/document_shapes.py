@@ -12,6 +12,7 @@ from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
+from parkingd.protocol.api.list_table import ListTable
 from parkingd.protocol.values.frozen import frozen
 
 
@@ -504,9 +505,11 @@ class ListPreview:
     header: tuple[ListColumn, ...]
     """Every column, even while there is a question."""
     doubts: tuple[ListQuestion, ...]
-    """Questions about cells that are not understood, and may be limits. Ask them too."""
+    """The columns with cells that are not understood, and may be limits. Show ``table`` instead."""
     without_car: int
     """How many lines of ``left_out`` are skipped because they have no car."""
+    table: ListTable | None
+    """What a person should check before the import; None while there is a question."""
 
 
 @frozen

@@ -13,7 +13,8 @@ from parkingd.client.operations.asking import Ask
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document, envelope, period_item, rfc3339
 from parkingd.formats.documents.documents import to_fields
-from parkingd.formats.lists.choices import KNOWN_PLATES, Choices, UnclearList
+from parkingd.formats.lists.choices import IGNORE, KNOWN_PLATES, Answer, Choices, UnclearList
+from parkingd.formats.lists.column_remarks import doubt_about
 from parkingd.formats.lists.known_list import NO_CAR, KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
 from parkingd.formats.lists.known_removals import Removal
@@ -60,7 +61,7 @@ def list_preview(
         plan = ImportPlan(known, _take_entries(pages), now_ms, group if replace else None)
     except UnclearList as unclear:
         body |= {"question": _question(unclear), "doubts": [], "without_car": 0}
-        body["early_removals"] = 0
+        body |= {"early_removals": 0, "table": None}
         body["header"] = [it._asdict() for it in unclear.header]
     else:
         body = plan.summary(iter) | {
@@ -77,7 +78,8 @@ def list_preview(
             "warnings": plan.warnings,
             "remarks": list(map(to_fields, remarks_of(plan.warnings))),
             "question": None,
-            "doubts": list(map(_question, known.doubts)),
+            "doubts": [_doubt(*it) for it in known.doubts.items()],
+            "table": to_fields(known.table),
             "without_car": sum(1 for it in plan.left_out if it.reason == NO_CAR),
             "header": [it._asdict() for it in known.header],
         }
@@ -91,8 +93,12 @@ def _removal_item(removal: Removal) -> Document:
 
 def _question(unclear: UnclearList) -> Document:
     answers = [answer._asdict() for answer in unclear.answers]
-    question = {"reason": str(unclear), "answers": answers, "column": unclear.column}
-    return question | {"values": list(unclear.values)}
+    return {"reason": str(unclear), "answers": answers, "column": unclear.column, "values": []}
+
+
+def _doubt(column: str, cells: list[str]) -> Document:
+    answers = [Answer(column, None, IGNORE)._asdict()]
+    return {"reason": doubt_about(column), "answers": answers, "column": column, "values": cells}
 
 
 def _take_entries(pages: list[str]) -> Iterator[Document]:

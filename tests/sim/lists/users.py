@@ -1,7 +1,8 @@
 """Users who know what their file means, but use only what the product proposes.
 
-A refusal's only proposal is followed blindly. Among several, the user takes a true one. A warning
-leaves the choice of doing nothing, so its proposal is followed only if it is true.
+A refusal's only proposal is followed blindly. Among several, the user takes a true one. In the
+table of columns, the user notices only a column that is not used although it shows a value, and
+plates that are taken for tags or the reverse. Any other misreading stays, and is a fault.
 """
 
 from __future__ import annotations
@@ -24,6 +25,8 @@ ROUNDS_MAX = 12
 
 _FLAG = r"""--(?:column|word|dates)[ =](?:"[^"]*"|'[^']*'|[^\s,;:)"'])+|--deny"""
 _PROPOSAL = re.compile(rf"(?:{_FLAG})(?: (?:{_FLAG}))*")
+_TABLE_LINE = re.compile(r"^    (?:column (\d+).*?|(.+?)), (?:not used|as (\w+))(?:: (.*))?$", re.M)
+_CARS = ("plate", "tag")
 _EXIT_USAGE = 2
 
 
@@ -56,15 +59,29 @@ class User:
                     others = (it.value for it in self.flags if it != flag)
                     is_open = not any(it.endswith(f"={right}") for it in others)
                     return is_open and left in ("holder", "ignore")
-                if meaning == "access":
-                    yes_blocks = "deny" in map(self.kept.words.get, ("yes", "ja", "x"))
-                    return left == ("blocked" if yes_blocks else "access")
-                return left == meaning
+                return left == self._field_of(right)
             case "word":
                 return self.kept.words.get(left) == right
         return flag == ("dates", self.kept.date_order)
 
-    def follow(self, proposals, *, is_refused):
+    def _field_of(self, column):
+        meaning = self.kept.meaning_of(column)
+        yes_blocks = "deny" in map(self.kept.words.get, ("yes", "ja", "x"))
+        return "blocked" if meaning == "access" and yes_blocks else meaning
+
+    def correct(self, table):
+        """Corrects one line of the table: a column, its meaning, and whether it shows a value.
+        Returns whether there was one to correct."""
+        for column, meaning, has_value in table:
+            field = self._field_of(column)
+            is_noticed = meaning == "ignore" or {meaning, field} == set(_CARS)
+            if has_value and is_noticed and field != meaning:
+                others = [name for name, it, _ in table if it == field]
+                if self.follow([[Flag("column", f"{field}={it}") for it in (*others, column)]]):
+                    return True
+        return False
+
+    def follow(self, proposals, *, is_refused=False):
         """Takes one of these lists of flags. Returns whether there was one to take."""
         is_blind = is_refused and len(proposals) == 1
         for flags in proposals:
@@ -76,12 +93,14 @@ class User:
 
 
 class ShellUser(User):
-    """Repeats a dry run until it has no more advice, and then imports."""
+    """Repeats a dry run until its table is right, and then imports."""
 
     def imports(self, file):
         for _ in range(ROUNDS_MAX):
             status, said = self._run(file, "--dry-run")
-            if not self.follow(self._proposals(said), is_refused=status == _EXIT_USAGE):
+            questions = said.partition("  the columns")[0] if status == _EXIT_USAGE else ""
+            is_answered = self.follow(self._proposals(questions), is_refused=True)
+            if not (is_answered or (not questions and self.correct(self._table(said)))):
                 break
         status, said = self._run(file)
         if status == _EXIT_USAGE:
@@ -101,6 +120,12 @@ class ShellUser(User):
         self.transcript += [f"$ {shlex.join(words)}", f"{err.getvalue()}status {status}"]
         return status, err.getvalue()
 
+    def _table(self, said):
+        return [
+            (number or name, meaning or "ignore", not re.fullmatch(r"(\(empty\) \d+)?", values))
+            for number, name, meaning, values in _TABLE_LINE.findall(said)
+        ]
+
     def _proposals(self, said):
         return [
             [flag for it in re.findall(_FLAG, text) for flag in self._typed(it)]
@@ -119,7 +144,7 @@ class ShellUser(User):
 
 
 class OfficeUser(User):
-    """Answers the questions, corrects the columns that the preview offers, and confirms."""
+    """Answers the questions, corrects the columns in the table, and confirms."""
 
     def imports(self, file):
         for _ in range(ROUNDS_MAX):
@@ -131,14 +156,10 @@ class OfficeUser(User):
                 if not self.follow(orders, is_refused=True):
                     return Ending(str(error))
                 continue
-            if question := preview["question"] or next(iter(preview.get("doubts", ())), None):
-                proposals = [[_flag_of(it)] for it in question["answers"]]
-                # The lists of meanings are below a doubt too.
-                offers = [] if preview["question"] else self._offers(preview)
-                is_settled = offers and self.follow([*proposals, *offers], is_refused=False)
-                if not (is_settled or self.follow(proposals, is_refused=True)):
+            if question := preview["question"]:
+                if not self.follow([[_flag_of(it)] for it in question["answers"]], is_refused=True):
                     return Ending(question["reason"])
-            elif not self.follow(self._offers(preview), is_refused=False):
+            elif not self.correct(self._table(preview)):
                 return self._confirm(preview)
         return Ending("the questions do not end")
 
@@ -152,25 +173,14 @@ class OfficeUser(User):
         preview = list_preview(
             self.node.call, content, file.name, GROUP, dates, columns, words, False, self.replaces
         )
-        shown = ("question", "columns", "warnings", "left_out")
+        shown = ("question", "table", "warnings", "left_out")
         self.transcript += [f"{it}: {preview[it]}" for it in shown if preview[it]]
         return preview
 
-    def _offers(self, preview):
-        if "header" in preview:  # Version 0.5.0 offers only the unused columns.
-            meanings = {it["column"]: it["meaning"] for it in preview["header"]}
-            cars = {name: use for name, use in meanings.items() if use in ("plate", "tag")}
-            return [
-                [Flag("column", f"{field}={it}") for it, field in (cars | {name: use}).items()]
-                for name, meaning in meanings.items()
-                for use in ("plate", "tag", "access")
-                if use != meaning
-            ]
-        cars = [Flag("column", f"{use}={name}") for name, use in preview["car_columns"].items()]
+    def _table(self, preview):
         return [
-            [*cars, Flag("column", f"{use}={name}")]
-            for name in preview["offered"]
-            for use in ("plate", "tag")
+            (it["column"], it["meaning"], any(cell["value"] for cell in it["values"]))
+            for it in preview["table"]["columns"]
         ]
 
     def _confirm(self, preview):

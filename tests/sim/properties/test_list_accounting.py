@@ -49,8 +49,8 @@ FORMS = (
 class Unknown(NamedTuple):
     name: str
     cells: list[str]
-    is_shown: bool
-    """Whether the user must see some of its cells, and not only its name."""
+    is_in_doubt: bool
+    """Whether a program must find the column among the doubts."""
 
 
 @st.composite
@@ -127,15 +127,21 @@ def test_every_cell_is_read_or_shown(sheet, data):
     file = b64encode(sheet.text.encode()).decode()
     preview = list_preview(node.call, file, "list.csv", None, None, flags, None, False, False)
     asked = {it["column"]: it["values"] for it in preview["doubts"]}
+    table = {it["name"]: it["values"] for it in preview["table"]["columns"]}
     lines = said.splitlines()
     left_out = "".join(it for it in lines if "not read as a plate" in it)
     assert list(map(int, re.findall(r"line (\d+)", left_out))) == sheet.other_lines
-    for name, cells, is_shown in sheet.unknown:
+    for name, cells, is_in_doubt in sheet.unknown:
         own = [it for it in lines if name in it and it != left_out]
         if name in ignored:
-            assert (own, asked.get(name)) == ([], None)
+            assert (own, asked.get(name), table.get(name)) == ([], None, None)
             continue
-        assert any(re.search("limits? no car", it) for it in own), said
-        if is_shown:
+        (line,) = own
+        assert re.match(rf" +{name}, (not used|as access): ", line), said
+        values = [it["value"] for it in table[name]]
+        assert all(it in line for it in values), said
+        assert set(values) & set(cells), said
+        if is_in_doubt:
             assert cells[0][:20] in asked[name][0]
-            assert any("warning" in it and cells[0][:20] in it for it in own), said
+        if len(set(cells)) <= 3:
+            assert set(cells) <= set(values), said

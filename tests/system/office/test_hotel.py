@@ -78,11 +78,14 @@ def test_three_mornings(tmp_path: Path) -> None:
             "Column “Departure”: valid until",
             "“Confirmed”: these cars may come in",
             "“Cancelled”: leave out",
-            "Column “Arrival”: valid from",
         ):
             desk.click(answer)
             desk.click("Preview")
         desk.sees("1 line has no car")
+        desk.sees("not used", "tbody")
+        desk.click("Columns and options")
+        desk.fill(".fields label:nth-child(2) select", "from")
+        desk.sees("as valid from", "tbody")
         confirm(desk)
         assert admitted(lot) == {STAYS, CANCELS, UNPAID, RETURNS}
 

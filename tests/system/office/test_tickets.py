@@ -54,6 +54,12 @@ def preview(desk: Desk, file: Path, group: str, *answers: str, replace: bool = F
     desk.sees("The file has")
 
 
+def sees_line(desk: Desk, line: str) -> None:
+    """Waits for this line in the table of columns."""
+    rows = "[...document.querySelectorAll('dialog tbody tr')]"
+    desk.until(rf"{rows}.some((it) => it.innerText.replace(/\s+/g, ' ').trim() === {line!r})", line)
+
+
 def check_filled(desk: Desk, name: str) -> None:
     """Like `check`, but in English only, because a change of the language empties a form."""
     for size in ((390, 844), (1366, 768)):
@@ -76,8 +82,10 @@ def test_a_file_with_names_is_renewed_and_replaced(
     rows = [f"QY-AK {it}0;Bäckerei {it};Platz {it};{SOON}" for it in (11, 12, 13)]
     lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
     file.write_text("\n".join(lines), "cp1252")
-    preview(desk, file, "season", "Column “Stellplatz”: note")
-    desk.sees("Stellplatz → note")
+    preview(desk, file, "season")
+    desk.click("Columns and options")
+    desk.fill(".fields label:nth-child(3) select", "reason")
+    sees_line(desk, "Stellplatz as note Platz 11 Platz 12 Platz 13")
     check(desk, "preview")
     desk.click("Import")
     desk.sees("Imported: 3.")
@@ -232,35 +240,35 @@ def test_a_second_column_of_plates_can_be_chosen(
     file.write_text("Plate,Second car\nRES101 / RES102,RES103\n")
     preview(desk, file, "residents")
     desk.sees("several cars of one holder")
+    desk.click("Columns and options")
     desk.evaluate("document.querySelectorAll('select')[1].focus()")
     desk.press("ArrowDown")
-    desk.sees("Plate → plate, Second car → plate")
+    sees_line(desk, "Second car as plate RES103")
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]
 
 
-def test_values_that_are_not_understood_are_shown(
+def test_the_preview_shows_the_values_with_which_cars_may_come_in(
     lot: AttendedLot, desk: Desk, tmp_path: Path
 ) -> None:
     file = tmp_path / "permits.csv"
-    file.write_text(
-        "Plate,Bay,Period,Parking\nPER101,1,1.1.2020 - 31.12.2020,allowed\nPER102,2,,<b>resting"
-    )
-    desk.go_to("plates")
-    desk.click("Import")
-    desk.choose_file(file)
-    desk.click("Preview")
-    desk.sees("so they limit no car: “1.1.2020 - 31.12.2020”")
-    check(desk, "period")
-    desk.click("Column “Period”")
-    desk.click("Preview")
-    desk.sees("so they limit no car: “<b>resting”")
-    for answer in ("Column “Parking”: status", "“<b>resting”: these cars are blocked"):
+    rows = [f"PER1{n:02},{n + 1},,allowed,Resident" for n in range(20)]
+    rows.append("PER120,21,1.1.2020 - 31.12.2020,<b>resting,Suspended")
+    file.write_text("\n".join(("Plate,Bay,Period,Parking,Type", *rows)))
+    preview(desk, file, "")
+    sees_line(desk, "Bay not used 1 2 3 4 5 and 16 more")
+    sees_line(desk, "Period not used empty 20 1.1.2020 - 31.12.2020 1")
+    sees_line(desk, "Parking as status (yes = may come in) allowed 20 <b>resting 1")
+    sees_line(desk, "Type as group Resident 20 Suspended 1")
+    assert desk.evaluate("document.querySelector('dialog .banner')") is None
+    check(desk, "columns")
+    desk.click("Columns and options")
+    desk.fill(".fields label:nth-child(5) select", "access")
+    for answer in ("“Resident”: these cars may come in", "“Suspended”: these cars are blocked"):
         desk.click(answer)
         desk.click("Preview")
-    desk.sees("These columns are not used, and limit no car: Bay.")
-    check(desk, "unused")
+    sees_line(desk, "Type as status (yes = may come in) Resident 20")
     assert [it for it in lot.daemons if "resting" in it.stderr()] == []
 
 

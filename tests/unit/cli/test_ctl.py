@@ -863,7 +863,7 @@ def test_a_file_of_known_plates_is_imported(
     file.write_text("\n".join(["Kennzeichen;Notiz;Gruppe", *lines, ";cut", "A1;;staff", ";;staff"]))
     dry = ctl("list", "import", str(file), "--group", "season", "--dry-run")
     assert dry.status == 1
-    assert "plate from 'Kennzeichen', group from 'Gruppe', reason from 'Notiz'" in dry.err
+    assert "Gruppe, as group: (empty) 1200, staff 1" in dry.err
     assert "line 2: CAR0 is known, in group season" in dry.err
     assert "1201 plates can be read; the list was not changed" in dry.err
     assert f"{file}:1202: the plate is missing" in dry.err
@@ -875,6 +875,33 @@ def test_a_file_of_known_plates_is_imported(
     sent = [row for command in server.node.seen[2:] for row in command.rows]  # type: ignore[union-attr]
     assert [row.group for row in sent] == ["season"] * 1_200 + ["staff"]
     assert all(row.until_ms for row in sent)
+
+
+@pytest.mark.usefixtures("server")
+def test_people_get_the_table_and_programs_also_get_the_codes(ctl: Ctl, tmp_path: Path) -> None:
+    file = tmp_path / "season.csv"
+    file.write_text("UID,On hold\n84B8C801,no\n84B8C802,no\n84B8C803,yes")
+    run = ctl("list", "import", str(file))
+    assert "    On hold, not used: no 2, yes 1\n" in run.err
+    assert ("warning" in run.err, "On hold" in run.out) == (False, False)
+    found = ctl("list", "import", str(file), "--json").json
+    codes = [it["code"] for it in found["remarks"]]
+    assert codes == ["unused_columns", "read_as_tags", "column_in_doubt"]
+    assert found["table"]["columns"][1] == {
+        "column": "On hold",
+        "name": "On hold",
+        "meaning": "ignore",
+        "values": [{"value": "no", "count": 2}, {"value": "yes", "count": 1}],
+        "omitted": 0,
+    }
+
+
+def test_a_refused_list_shows_the_table_below_its_questions(ctl: Ctl, tmp_path: Path) -> None:
+    file = tmp_path / "season.csv"
+    file.write_text("Car,On hold\n5JKL012,no\n4MNO345,yes")
+    run = ctl("list", "import", str(file))
+    assert run.status == 2
+    assert run.err.index("--column plate=Car") < run.err.index("On hold, not used: no, yes")
 
 
 @pytest.mark.usefixtures("server")

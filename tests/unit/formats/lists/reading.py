@@ -6,6 +6,7 @@ import io
 from datetime import datetime
 from typing import Any, cast
 
+from parkingd.cli.text.column_table import table_lines
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 
@@ -31,6 +32,11 @@ def plates(data: bytes | str, *columns: str, **options: Any) -> list[PlateRow]:
     found = known(data, *columns, **options).rows
     assert all(isinstance(row, PlateRow) for row in found), found
     return cast("list[PlateRow]", found)
+
+
+def shown(data: bytes | str, *columns: str, **options: Any) -> list[str]:
+    """The line of each column in the table."""
+    return [it.strip() for it in table_lines(known(data, *columns, **options).table)[1:-1]]
 
 
 def denials(data: bytes | str, *columns: str, **options: Any) -> list[bool | None]:

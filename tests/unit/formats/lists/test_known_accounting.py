@@ -13,13 +13,13 @@ from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
 from tests.support.workbooks import workbook
-from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
+from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates, shown
 
 YEAR_MS = 365 * 86_400_000
 
 
-def shown(text, *columns, **options):
-    return {it.column: it.values for it in known(text, *columns, **options).doubts}
+def doubts(text, *columns, **options):
+    return known(text, *columns, **options).doubts
 
 
 def entry_of(plate, period):
@@ -42,13 +42,18 @@ def warning(file, code):
     ],
 )
 def test_one_known_word_does_not_make_its_column_understood(name, known_word, word):
-    assert shown(f"Plate,{name}\nA1,{known_word}\nA2,{word}") == {name: [word]}
+    assert doubts(f"Plate,{name}\nA1,{known_word}\nA2,{word}") == {name: [word]}
+
+
+def test_a_group_is_in_doubt_only_beside_a_word_that_allows():
+    assert doubts("Plate,Type\nA1,allowed\nA2,resting") == {"Type": ["resting"]}
+    assert doubts("Plate,Type\nA1,Staff\nA2,resting") == {}
 
 
 def test_a_taught_word_does_not_make_its_column_understood():
     text, words = "Plate,Billing\nA1,paid\nA2,overdue\nA3,", ("paid=allow", "overdue=deny")
-    assert shown(text, words=words) == {}
-    assert shown(f"{text}disputed", words=words) == {"Billing": ["disputed"]}
+    assert doubts(text, words=words) == {}
+    assert doubts(f"{text}disputed", words=words) == {"Billing": ["disputed"]}
 
 
 @pytest.mark.parametrize(
@@ -57,12 +62,12 @@ def test_a_taught_word_does_not_make_its_column_understood():
 )
 def test_periods_are_shown_however_many_there_are(period):
     cells = [period.format(year) for year in range(10, 40)]
-    file = known("Plate,Period\n" + "\n".join(f"A{n},{it}" for n, it in enumerate(cells)))
-    assert [it.values for it in file.doubts] == [cells[:3]]
-    assert "a column each" in warning(file, "column_in_doubt")
+    text = "Plate,Period\n" + "\n".join(f"A{n},{it}" for n, it in enumerate(cells))
+    assert shown(text)[1].startswith(f"Period, not used: {cells[0]!r}, {cells[1]!r}")
+    assert doubts(text) == {"Period": cells[:12]}
 
 
-def test_free_text_and_numbers_are_only_named():
+def test_free_text_and_numbers_are_not_in_doubt():
     rows = [f"A{n},Firm {chr(65 + n)},{n + 3},555 01{n:02}" for n in range(20)]
     file = known("\n".join(("Plate,Firm,Bay,Phone", *rows)))
     assert file.warnings == ["unused columns: Firm, Bay, Phone (they limit no car)"]
@@ -77,7 +82,8 @@ def test_a_column_that_is_declared_unused_is_not_mentioned():
 
 def test_a_country_in_words_is_not_taken_for_a_region_in_silence():
     text = "Plate,Nationality\nA1,Germany"
-    assert "--column ignore=Nationality" in warning(known(text), "column_in_doubt")
+    assert shown(text)[1] == "Nationality, as region: Germany"
+    assert "'Nationality'" in warning(known(text), "column_in_doubt")
     assert known(text, "region=Nationality").warnings == []
     assert known("Plate,Country\nA1,D").warnings == []
 
@@ -136,11 +142,11 @@ def test_the_rows_above_the_header_are_shown_and_their_cars_are_not_removed():
     assert (plan.dropped, warning(plan, "cars_in_other_column").values["plate"]) == ({}, "ABC101")
 
 
-def test_one_refusal_has_every_question_and_doubt_in_a_line_of_its_own():
+def test_one_refusal_has_every_question_in_a_line_of_its_own():
     text = "Auto,Valid to,Card expiry,Status,Account status,On hold\n7ABC123,1/2/2027,x,odd,late,no"
     with pytest.raises(UsageError) as refused:
         known(text)
-    wanted = ("plate=Auto", '"Card expiry"', "--dates", "odd=deny", "late=deny", '"On hold"')
+    wanted = ("plate=Auto", '"Card expiry"', "--dates", "odd=deny", "late=deny")
     lines = refused.value.hint.splitlines()
     assert [it in line for it, line in zip(wanted, lines, strict=True)] == [True] * len(wanted)
 
@@ -168,10 +174,9 @@ def test_a_refusal_does_not_depend_on_the_date(text, columns, is_refused, years)
         assert (is_refused, len(file.doubts)) == (False, 1)
 
 
-def test_the_refusal_of_future_dates_in_a_file_without_expiries_is_announced():
+def test_unused_dates_refuse_a_file_without_expiries_only_if_they_are_in_the_future():
     text = "VehRef,CustRef,Created\n7ABC123,1,{}"
-    file = known(text.format("2026-01-01"), "plate=VehRef")
-    assert "refuse the file" in warning(file, "column_in_doubt")
+    assert shown(text.format("2026-01-01"), "plate=VehRef")[2] == "Created, not used: '2026-01-01'"
     with pytest.raises(UsageError, match="may be expiries"):
         known(text.format("2037-01-01"), "plate=VehRef")
 

@@ -138,24 +138,9 @@ def test_filler_words_do_not_matter_but_displace_no_other_column(name):
 def test_a_further_column_of_cars_is_read_only_by_choice():
     text = "Plate,Second car,UID\nABC123,DEF456,84 B8 C8 01\nGHI789,JKL012,\nMNO345,n/a,\n"
     assert keys(known(text)) == ["ABC123", "GHI789", "MNO345"]
-    second, tag = (it.partition("add ")[2] for it in known(text).advice)
-    assert (second, tag) == ('--column plate=Plate --column plate="Second car"', "--column tag=UID")
+    assert list(known(text).unused) == ["Second car", "UID"]
     chosen = known(text, "plate=Plate", "plate=Second car", "tag=UID")
     assert keys(chosen) == ["ABC123", "DEF456", "RFID84B8C801", "GHI789", "JKL012", "MNO345"]
-
-
-@pytest.mark.parametrize(
-    ("header", "advice"),
-    [
-        ("plate_type,registered_name", ["registered_name"]),
-        ("RecNo,MasterOfCar", ["MasterOfCar"]),
-        ("Make,Bay", []),
-    ],
-)
-def test_advice_names_a_column_only_with_a_reason(header, advice):
-    file = known(f"plate,{header}\nABC123,Golf 7,Bay 12\n")
-    assert [it.partition("holder=")[2] for it in file.advice] == advice
-    assert "holder" not in file.columns
 
 
 @pytest.mark.parametrize("name", ["UID", "Tag", "RFID", "Card number"])
@@ -167,7 +152,7 @@ def test_a_column_of_tags_lists_tags(name, more):
     assert "read_as_tags" in codes(file)
 
 
-def test_tags_that_are_chosen_as_plates_stay_plates_with_a_warning():
+def test_tags_that_are_chosen_as_plates_stay_plates_with_a_remark():
     file = known("UID,Holder\n84 B8 C8 01,Flat 1\n", "plate=UID")
     assert (keys(file), codes(file)) == (["84B8C801"], ["tags_as_plates"])
 

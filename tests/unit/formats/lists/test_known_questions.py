@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.formats.lists.choices import UnclearList
-from tests.unit.formats.lists.reading import denials, known, local_ms, plates
+from tests.unit.formats.lists.reading import denials, known, local_ms, plates, shown
 
 
 def hint(text, *columns, **options):
@@ -23,38 +23,21 @@ def test_numbered_columns_need_no_flag(name):
 
 def test_numbers_may_be_plates_or_tags():
     refusal = hint("Holder,Tarjeta\nFlat 1,10058400")
-    (advice,) = known("Plate,Tarjeta\n7ABC123,10058400").advice
-    for said in (refusal, advice):
-        assert "--column plate=Tarjeta" in said
-        assert "--column tag=Tarjeta" in said
-    assert "--column tag=Tarjeta" in known("Tarjeta\n10058400").warnings[0]
+    assert "--column plate=Tarjeta" in refusal
+    assert "--column tag=Tarjeta" in refusal
+    assert known("Tarjeta\n10058400").warnings[0].code == "tags_as_plates"
 
 
 def test_a_repeated_name_is_proposed_by_its_number():
     assert hint("Car,Car\n7XYZ123,8XYZ456").endswith("--column plate=Car --column plate=2")
 
 
-@pytest.mark.parametrize(
-    ("cell", "field"),
-    [
-        ("yes", "blocked"),
-        ("x", "blocked"),
-        ("#REF!", "blocked"),
-        ("2020-01-01", "until"),
-        ("suspended", "access"),
-    ],
-)
-def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell, field):
-    rows, flag = f"\n7ABC123,{cell}\n8DEF456,", f"--column {field}=Xyz"
-    assert flag in known(f"Plate,Xyz{rows}").warnings[-1]
-    assert flag in hint(f"Auto,Xyz{rows}")
-    assert known(f"Plate,Xyz{rows}", "ignore=Xyz").warnings == []
-
-
-def test_an_answer_about_the_ends_leaves_the_doubt_about_the_starts():
-    said = known("Plate,Abc,Xyz\nA1,2026-08-02,2026-08-05", "until=Xyz").warnings[-1]
-    assert "--column from=Abc" in said
-    assert "until" not in said
+@pytest.mark.parametrize("cell", ["yes", "x", "#REF!", "2020-01-01", "suspended"])
+def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell):
+    text = f"Plate,Xyz\n7ABC123,{cell}\n8DEF456,"
+    assert cell in shown(text)[1]
+    assert [it.code for it in known(text).warnings] == ["unused_columns", "column_in_doubt"]
+    assert known(text, "ignore=Xyz").warnings == []
 
 
 def test_each_column_of_yes_and_no_has_its_own_sense():
@@ -87,13 +70,13 @@ def test_a_heading_denies_only_the_rows_below_it():
 def test_a_chosen_note_can_still_block():
     text = "Plate,Xyz\nA1,blocked\nA2,stolen in May"
     assert denials(text, "reason=Xyz") == [True, None]
-    assert '"stolen in May"=deny' in known(text, "reason=Xyz").warnings[0]
+    assert known(text, "reason=Xyz").doubts == {"Xyz": ["stolen in May"]}
 
 
 def test_a_chosen_holder_blocks_only_by_a_flag():
     text, columns = "Plate,First,Last\nA1,Deny,X\nA2,Y,Sperre", ("holder=First", "holder=Last")
     assert denials(text, *columns) == [None, None]
-    assert "--word Sperre=deny" in known(text, *columns).warnings[-1]
+    assert known(text, *columns).doubts == {"First": ["Deny"], "Last": ["Sperre"]}
     assert denials(text, *columns, words=("Sperre=deny",)) == [None, True]
 
 
@@ -124,12 +107,6 @@ def test_a_date_and_its_time_are_one_limit(header, flags):
     found = plates(f"Plate,{header}\nA1,2027-01-31,11:00\nA2,2027-01-31,\nA3,never,11:00", *flags)
     ends = [local_ms("2027-01-31T11:00"), local_ms("2027-02-01"), None]
     assert [it.until_ms for it in found] == ends
-
-
-def test_a_refusal_also_names_the_columns_that_would_only_cause_a_warning():
-    said = hint("Name,Car,On hold\nExample Ltd,5JKL012,no\nSample Ltd,4MNO345,yes")
-    assert "--column plate=Car" in said
-    assert '--column blocked="On hold"' in said
 
 
 @pytest.mark.parametrize(
@@ -167,8 +144,3 @@ def test_the_earlier_of_two_columns_of_dates_is_first_proposed_as_the_start():
 
 def test_two_columns_of_weekdays_are_never_a_date_and_its_time():
     assert "leave one out" in hint("Plate,Days,Weekdays\nA1,sat,14:00")
-
-
-def test_the_id_of_a_person_is_not_proposed_as_the_holder():
-    assert "holder=" in str(known("Plate,Resident contact\nA1,Anna").advice)
-    assert "holder=" not in str(known("Plate,Resident ID\nA1,Anna").advice)

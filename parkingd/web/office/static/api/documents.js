@@ -124,12 +124,13 @@
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
  * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
- * @typedef {{reason: string, answers: Answer[], column: string | null,
- *   values: string[]}} Question
+ * @typedef {{reason: string, answers: Answer[], column: string | null}} Question
  * @typedef {{column: string, name: string, meaning: string, example: string,
  *   has_statuses: boolean}} ListColumn
+ * @typedef {{row_count: number, columns: {column: string, name: string, meaning: string,
+ *   values: {value: string, count: number | null}[], omitted: number}[]}} ListTable
  * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
- *   header: ListColumn[], doubts: Question[], without_car: number,
+ *   header: ListColumn[], table: ListTable | null, without_car: number,
  *   removals: {plate: string, period: string | null}[],
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,

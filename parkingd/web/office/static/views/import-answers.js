@@ -78,7 +78,7 @@ export function optionFields({ group, replace, dates, deny }) {
  * @param {Question} question
  * @param {Header} header
  */
-export function questionView({ reason, answers, column: name, values }, header) {
+export function questionView({ reason, answers }, header) {
   const options = answers.map(({ column, word, meaning }, value) => {
     const label =
       column === null
@@ -89,12 +89,7 @@ export function questionView({ reason, answers, column: name, values }, header) 
       : "";
     return choice(label, { type: "radio", name: "answer", value, required: true }, example);
   });
-  const cells = values.map(wordText).join(", ");
-  // Only a column of dates that cannot be read has no other answer than to leave it out.
-  const text = [
-    values.length > 0 && h("p", {}, t("import.not_understood", { name: name ?? "", cells })),
-    h("p", {}, t(values.length > 0 && answers.length === 1 ? "import.split" : "import.question")),
-  ];
+  const text = h("p", {}, t("import.question"));
   return h("div.stack", { key: reason }, text, options, technical([reason]));
 }
 

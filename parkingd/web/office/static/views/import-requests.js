@@ -14,6 +14,8 @@ const BATCH_ROWS = 30;
 export const SHOWN = [
   "unused_columns",
   "column_in_doubt",
+  "read_as_tags",
+  "tags_as_plates",
   "word_unused",
   "schedule_zone",
   "denial_lifted",

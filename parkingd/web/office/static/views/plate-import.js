@@ -12,7 +12,6 @@ import { banner } from "../widgets/panels.js";
 import {
   argumentsOf,
   meaningFields,
-  meaningText,
   noAnswers,
   optionFields,
   optionsOf,
@@ -21,6 +20,7 @@ import {
 } from "./import-answers.js";
 import { forget, recall, remember, remembersAny } from "./import-memory.js";
 import { SHOWN, send } from "./import-requests.js";
+import { tableView } from "./import-table.js";
 import { changesView, leftOutView } from "./plate-changes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
@@ -108,7 +108,7 @@ async function openPreview(upload, header, answers, isRemembered) {
   let showsFields = false;
   let progress = "";
   let requestCount = 0;
-  const question = () => found?.question ?? found?.doubts?.[0];
+  const question = () => found?.question;
   const reread = async () => {
     requestCount += 1;
     const own = requestCount;
@@ -116,7 +116,6 @@ async function openPreview(upload, header, answers, isRemembered) {
       const answer = await post("list_preview", { ...upload, ...argumentsOf(answers) });
       if (own !== requestCount) return;
       [found, refusal, header] = [answer, undefined, answer.header ?? header];
-      showsFields ||= !isRemembered && !question() && answer.unused.length > 0;
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       if (header.length === 0) header = await headerOf(upload);
@@ -196,13 +195,10 @@ async function openPreview(upload, header, answers, isRemembered) {
  * @param {Answers} answers
  */
 function summaryView(preview, { group, replace }) {
-  const { items, header = [], unused, without_car: withoutCar } = preview;
+  const { items, table, without_car: withoutCar } = preview;
   const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
   const blocked = plates(items.filter((entry) => entry.access === "deny"));
   const total = t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) });
-  const read = header
-    .filter((it) => it.meaning !== "ignore")
-    .map((it) => `${it.name || it.column} → ${meaningText(it.meaning)}`);
   return [
     h(
       "p",
@@ -213,8 +209,7 @@ function summaryView(preview, { group, replace }) {
       " ",
       replace ? h("b", {}, t("import.replaces", { group })) : t("import.kept"),
     ),
-    read.length > 0 && h("p.soft.small", {}, t("import.columns", { columns: read.join(", ") })),
-    unused.length > 0 && h("p.small", {}, t("import.unused", { columns: unused.join(", ") })),
+    table && tableView(table),
   ];
 }
 

@@ -137,14 +137,6 @@ export const PLATES = {
     en: "The file can be read in more than one way. Which is right?",
     de: "Die Datei lässt sich auf mehrere Arten lesen. Was trifft zu?",
   },
-  "import.not_understood": {
-    en: "These values of the column “{name}” are not understood, so they limit no car: {cells}.",
-    de: "Diese Werte der Spalte „{name}“ sind unbekannt und schränken kein Fahrzeug ein: {cells}.",
-  },
-  "import.split": {
-    en: "If they are periods, change the file: give the first and the last day a column each.",
-    de: "Falls es Zeiträume sind, ändern Sie die Datei: Beginn und Ende brauchen je eine Spalte.",
-  },
   "import.column": { en: "Column “{name}”: {meaning}", de: "Spalte „{name}“: {meaning}" },
   "import.column.number": { en: "Column {column}", de: "Spalte {column}" },
   "import.word": { en: "“{word}”", de: "„{word}“" },
@@ -179,10 +171,19 @@ export const PLATES = {
     en: "Plates that are not in the file stay on the list.",
     de: "Kennzeichen, die nicht in der Datei stehen, bleiben auf der Liste.",
   },
-  "import.columns": { en: "Columns: {columns}.", de: "Spalten: {columns}." },
-  "import.unused": {
-    en: "These columns are not used, and limit no car: {columns}.",
-    de: "Diese Spalten werden nicht verwendet und schränken kein Fahrzeug ein: {columns}.",
+  "import.table.column": { en: "Column", de: "Spalte" },
+  "import.table.values": {
+    en: "Values in the line whose cars may come in|Values in the {count} lines whose cars may come in",
+    de: "Werte der Zeile, deren Fahrzeuge einfahren dürfen|Werte der {count} Zeilen, deren Fahrzeuge einfahren dürfen",
+  },
+  "import.table.no_rows": { en: "No line lets a car in", de: "Keine Zeile erlaubt eine Einfahrt" },
+  "import.table.as": { en: "as {meaning}", de: "als {meaning}" },
+  "import.table.unused": { en: "not used", de: "nicht verwendet" },
+  "import.table.empty": { en: "empty", de: "leer" },
+  "import.table.more": { en: "and {count} more", de: "und {count} weiterer|und {count} weitere" },
+  "import.table.change": {
+    en: "If a value should keep a car out, change the meaning of its column under “Columns and options”.",
+    de: "Soll ein Wert ein Fahrzeug ausschließen, ändern Sie die Bedeutung seiner Spalte unter „Spalten und Optionen“.",
   },
   "import.answers": { en: "Columns and options", de: "Spalten und Optionen" },
   "import.remembers": {
