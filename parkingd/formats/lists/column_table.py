@@ -20,8 +20,9 @@ YEAR: Final = re.compile(
 )
 """Matches a year, alone or in a date."""
 EXAMPLES_MAX: Final = 5
-RARE_MAX: Final = 30
-"""Equally rare values are shown all or not at all, so a line may have this many."""
+RARE_COUNT_MAX: Final = 5
+"""A value in so few rows is rare, even if `FEW_WORDS_MAX` others are rarer."""
+RARE_VALUES_MAX: Final = 30
 VALUE_LENGTH_MAX: Final = 50
 
 
@@ -67,9 +68,10 @@ def _rare(words: list[str], cells: Counter[str]) -> list[str]:
         return words if len(cells) < cells.total() else []
     if 2 * sum(cells[it] == 1 for it in words) > cells.total() - cells[""]:
         return []
-    limit = cells[words[-FEW_WORDS_MAX]]
-    rare = [it for it in words if cells[it] <= limit]
-    return rare if len(rare) <= RARE_MAX else [it for it in rare if cells[it] < limit]
+    limit = max(cells[words[-FEW_WORDS_MAX]], RARE_COUNT_MAX)
+    if len(words) > RARE_VALUES_MAX:
+        limit = min(limit, cells[words[-RARE_VALUES_MAX - 1]] - 1)
+    return [it for it in words if cells[it] <= limit]
 
 
 def _examples(words: list[str]) -> list[str]:

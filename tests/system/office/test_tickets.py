@@ -259,16 +259,19 @@ def test_the_preview_shows_the_values_with_which_cars_may_come_in(
     preview(desk, file, "")
     sees_line(desk, "Bay not used 1 2 3 4 5 and 16 more")
     sees_line(desk, "Period not used empty 20 1.1.2020 - 31.12.2020 1")
-    sees_line(desk, "Parking as status (yes = may come in) allowed 20 <b>resting 1")
+    sees_line(desk, "Parking as status allowed 20 <b>resting 1")
     sees_line(desk, "Type as group Resident 20 Suspended 1")
     assert desk.evaluate("document.querySelector('dialog .banner')") is None
     check(desk, "columns")
     desk.click("Columns and options")
-    desk.fill(".fields label:nth-child(5) select", "access")
-    for answer in ("“Resident”: these cars may come in", "“Suspended”: these cars are blocked"):
-        desk.click(answer)
-        desk.click("Preview")
-    sees_line(desk, "Type as status (yes = may come in) Resident 20")
+    desk.fill(".fields label:nth-child(6) select", "deny")
+    sees_line(desk, "Parking as status allowed 20")
+    sees_line(desk, "Type as group Resident 20")
+    check(desk, "columns-word")
+    desk.click("Import")
+    desk.sees("Imported: 21.")
+    assert not admits(lot, "PER120")
+    assert "resting" in desk.evaluate("Object.values(localStorage).join()")
     assert [it for it in lot.daemons if "resting" in it.stderr()] == []
 
 

@@ -66,6 +66,12 @@ def test_cells_that_say_nothing_are_shown_as_typed():
     assert line == "Access, as access: Full 2, None 1, N/A 1, - 1, (empty) 1"
 
 
+@pytest.mark.parametrize("cell", ["None", "N/A", "-", ""])
+def test_such_a_cell_can_be_made_to_block(cell):
+    line = line_of(["Full", "Full", cell], "Access", words=("Full=allow", f"{cell}=deny"))
+    assert line == "Access, as access: Full 2"
+
+
 def test_a_value_cannot_pass_for_a_count_or_for_two_values_or_move_the_cursor():
     line = line_of(["Lot 1", "Lot 1", "a, b", "(empty)", "\x1b[Ared"], "X\x1bz")
     assert line == r"X\x1bz, not used: 'Lot 1' 2, 'a, b' 1, '(empty)' 1, \x1b[Ared 1"
@@ -76,6 +82,11 @@ def test_the_middle_of_many_values_is_cut():
     line = line_of([*usual, "Suspended", *[""] * 15], "Type")
     assert line.startswith("Type, as group: Waaq 21, (empty) 15, Wajq 12, Wakq 11, ")
     assert line.endswith(", Watq 2, Suspended 1 and 8 more")
+
+
+def test_a_value_in_five_rows_is_not_cut_for_rarer_ones():
+    line = line_of([*["Resident"] * 30, *["Staff"] * 6, *["Suspended"] * 5, *words(12)])
+    assert line.startswith("Xyz, not used: Resident 30, Suspended 5, Waaq 1")
 
 
 def test_equally_rare_values_are_shown_all_or_not_at_all():

@@ -8,6 +8,7 @@ import { choice, field, labelled, select } from "../widgets/controls.js";
 
 /** @typedef {import("../api/documents.js").ListPreview["header"]} Header */
 /** @typedef {import("../api/documents.js").Question} Question */
+/** @typedef {import("../api/documents.js").ListTable["columns"]} Lines */
 /** @typedef {{group: string, replace: boolean, dates: string, deny: boolean}} Options */
 /**
  * @typedef {object} Meanings
@@ -17,6 +18,7 @@ import { choice, field, labelled, select } from "../widgets/controls.js";
 /** @typedef {Options & Meanings} Answers */
 
 const CARS = ["plate", "tag"];
+const STATUSES = ["access", "blocked"];
 /** A choice of one of these replaces the detected columns, unless they are chosen too. */
 const ADDED_UP = [...CARS, "holder", "reason"];
 
@@ -143,12 +145,28 @@ function meaningList(meaning, meanings, text, onChoice) {
 }
 
 /**
- * A list of meanings for every column, and for every word that has an answer.
+ * The words that have an answer, and the other statuses with which cars may come in. They are
+ * sorted, so that a word keeps its place when it gets an answer.
+ * @param {Answers} answers
+ * @param {Lines} lines
+ */
+function wordsOf(answers, lines) {
+  const words = [...answers.words];
+  for (const { column, values } of lines.filter((it) => STATUSES.includes(it.meaning)))
+    for (const { value } of values)
+      if (!words.some(([word]) => word.toLowerCase() === value.toLowerCase()))
+        words.push([value, { meaning: "allow", column }]);
+  return words.sort(([one], [other]) => one.localeCompare(other));
+}
+
+/**
+ * A list of meanings for every column, and for each of `wordsOf`.
  * @param {Answers} answers
  * @param {Header} header
+ * @param {Lines} lines
  * @param {() => unknown} onChange
  */
-export function meaningFields(answers, header, onChange) {
+export function meaningFields(answers, header, lines, onChange) {
   const columns = header.map(({ column, name, meaning, example }) => {
     const present = answers.columns.get(column) ?? meaning;
     const list = meaningList(present, ["ignore", ...LIST_FIELDS], meaningText, (chosen) => {
@@ -157,10 +175,13 @@ export function meaningFields(answers, header, onChange) {
     });
     return labelled(name || t("import.column.number", { column }), list, example);
   });
-  const words = [...answers.words].map(([word, answer]) => {
-    const meanings = ["allow", "deny", "ignore"];
-    const list = meaningList(answer.meaning, meanings, wordMeaningText, (chosen) => {
-      answer.meaning = chosen;
+  const words = wordsOf(answers, lines).map(([word, { meaning, column }]) => {
+    const list = meaningList(meaning, ["allow", "deny", "ignore"], wordMeaningText, (chosen) => {
+      const isNew = !answers.words.has(word);
+      answers.words.set(word, { meaning: chosen, column });
+      // Only the words of a column of statuses are remembered for the next file.
+      const own = header.find((it) => it.column === column);
+      if (isNew && own && !own.has_statuses) answers.columns.set(own.column, own.meaning);
       onChange();
     });
     return labelled(wordText(word), list);

@@ -2,7 +2,7 @@
 
 import { h } from "../app/dom.js";
 import { number } from "../text/format.js";
-import { t } from "../text/translate.js";
+import { lookUp, t } from "../text/translate.js";
 import { table } from "../widgets/panels.js";
 import { meaningText } from "./import-answers.js";
 
@@ -13,9 +13,7 @@ import { meaningText } from "./import-answers.js";
 function columnCell({ column, name, meaning }) {
   const numbered = t("import.column.number", { column }) + (name && ` (${name})`);
   const use =
-    meaning === "ignore"
-      ? t("import.table.unused")
-      : t("import.table.as", { meaning: meaningText(meaning) });
+    lookUp(`import.table.as.${meaning}`) ?? t("import.table.as", { meaning: meaningText(meaning) });
   return [h("bdi", {}, column === name ? name : numbered), h("small.soft", {}, use)];
 }
 

@@ -136,7 +136,7 @@ async function openPreview(upload, header, answers, isRemembered) {
     const asked = question();
     const forgetButton = h("button", { type: "button", onclick: onForget }, t("import.forget"));
     const fields = [
-      meaningFields(answers, header, onChange),
+      meaningFields(answers, header, found?.table?.columns ?? [], onChange),
       h("div.stack", { onchange: onOptions }, optionFields(answers)),
       h("p.soft.small", {}, t("import.remembers")),
     ];

@@ -178,12 +178,14 @@ export const PLATES = {
   },
   "import.table.no_rows": { en: "No line lets a car in", de: "Keine Zeile erlaubt eine Einfahrt" },
   "import.table.as": { en: "as {meaning}", de: "als {meaning}" },
-  "import.table.unused": { en: "not used", de: "nicht verwendet" },
+  "import.table.as.access": { en: "as status", de: "als Status" },
+  "import.table.as.blocked": { en: "as block", de: "als Sperre" },
+  "import.table.as.ignore": { en: "not used", de: "nicht verwendet" },
   "import.table.empty": { en: "empty", de: "leer" },
   "import.table.more": { en: "and {count} more", de: "und {count} weiterer|und {count} weitere" },
   "import.table.change": {
-    en: "If a value should keep a car out, change the meaning of its column under “Columns and options”.",
-    de: "Soll ein Wert ein Fahrzeug ausschließen, ändern Sie die Bedeutung seiner Spalte unter „Spalten und Optionen“.",
+    en: "If a value should keep a car out, change its meaning or that of its column under “Columns and options”.",
+    de: "Soll ein Wert ein Fahrzeug ausschließen, ändern Sie seine Bedeutung oder die seiner Spalte unter „Spalten und Optionen“.",
   },
   "import.answers": { en: "Columns and options", de: "Spalten und Optionen" },
   "import.remembers": {
