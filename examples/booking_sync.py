@@ -5,17 +5,24 @@
 
     plate,from,until
     KAPI314,2027-06-05T14:00+02:00,2027-06-07T11:00+02:00
+    MXY987,2027-06-05,2027-06-07
 
-Write the plates as `parkingd-ctl list` shows them. A time without an offset is local time. Run the
-script every few minutes: each run repairs what an earlier one has missed, such as a cancellation at
-a node that had not received the booking. Prints one line for each change and each warning.
+Write the plates as `parkingd-ctl list` shows them. As for `list add`, a date as the end includes
+that day, and a time without an offset is in the car park's time zone, or else in this machine's.
+
+Run the script every few minutes: each run repairs what an earlier one has missed, such as a
+cancellation at a node that had not received the booking. Prints one line for each change and each
+warning.
 """
 
 from __future__ import annotations
 
 import csv
+import os
+import re
 import sys
-from datetime import UTC, datetime
+import time
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
 from typing import Any, TypeAlias
 
@@ -23,6 +30,28 @@ import parkingd
 
 Name: TypeAlias = tuple[str, datetime]
 """The plate and the start, which name a booking within its group."""
+DATE = re.compile(r"\d{4}-?\d\d-?\d\d")
+LATEST = datetime.fromisoformat("9999-12-31T23:59:59.999Z")
+
+
+def use_time_zone(park: parkingd.CarPark) -> None:
+    """Make the car park's time zone, if it has one, the local time of this process."""
+    if rule := park.lot().time_zone_rule:
+        os.environ["TZ"] = rule
+        time.tzset()
+
+
+def parse_time(text: str, *, is_end: bool) -> datetime:
+    """The start or the end of a booking, in UTC. Raises ValueError."""
+    moment = datetime.fromisoformat(text)
+    if moment.tzinfo:
+        return moment.astimezone(UTC)
+    if moment.date() == date.max:  # Python has no local time on that day.
+        return LATEST
+    if is_end and DATE.fullmatch(text):
+        moment += timedelta(days=1)
+    # `astimezone` may read a time that a clock change skips otherwise than `list add` does.
+    return datetime.fromtimestamp(moment.timestamp(), UTC)
 
 
 def wanted_bookings(file: Path) -> dict[Name, datetime]:
@@ -32,8 +61,8 @@ def wanted_bookings(file: Path) -> dict[Name, datetime]:
         rows = csv.reader(lines)
         if next(rows, None) != ["plate", "from", "until"]:  # An empty file must cancel nothing.
             raise ValueError("the first line is not plate,from,until")
-        for plate, *times in filter(None, rows):
-            start, end = (datetime.fromisoformat(it).astimezone(UTC) for it in times)
+        for plate, first, last in filter(None, rows):
+            start, end = parse_time(first, is_end=False), parse_time(last, is_end=True)
             if end > datetime.now(UTC):
                 wanted[plate.upper().replace(" ", "").replace("-", ""), start] = end
     return wanted
@@ -80,11 +109,12 @@ def main() -> int:
         sys.exit(f"usage: {sys.argv[0]} GROUP FILE")
     group, file = sys.argv[1], Path(sys.argv[2])
     try:
-        wanted = wanted_bookings(file)
-    except (OSError, ValueError) as error:
-        sys.exit(f"{file}: {error}")
-    try:
         with parkingd.connect() as park:
+            use_time_zone(park)
+            try:
+                wanted = wanted_bookings(file)
+            except (OSError, ValueError) as error:
+                sys.exit(f"{file}: {error}")
             return 0 if sync(park, group, wanted) else 1
     except parkingd.Error as error:
         sys.exit(str(error))

@@ -1,4 +1,4 @@
-"""The booking example, with two real daemons."""
+"""The booking example, with real daemons."""
 
 from __future__ import annotations
 
@@ -7,8 +7,11 @@ import subprocess
 import sys
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 import parkingd
 from tests import ROOT
+from tests.support.harness import CTL_COMMAND
 from tests.support.polling import TIMEOUT_S, until
 
 TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
@@ -19,9 +22,13 @@ def day(number):
 
 
 def run(node, file):
+    return in_new_york(node, sys.executable, ROOT / "examples/booking_sync.py", "hotel", file)
+
+
+def in_new_york(node, *command):
     return subprocess.run(
-        [sys.executable, ROOT / "examples/booking_sync.py", "hotel", file],
-        env=os.environ | {"PARKINGD_CONTROL": f"ipc://{node.control}"},
+        command,
+        env=os.environ | {"PARKINGD_CONTROL": f"ipc://{node.control}", "TZ": "America/New_York"},
         capture_output=True,
         text=True,
         timeout=TIMEOUT_S,
@@ -71,3 +78,36 @@ def test_the_list_follows_the_file_and_a_lost_cancellation_is_repaired(cluster, 
 
     sync(larry, file)
     until(lambda: groups(gary) == others, "only the entries of others remain")
+
+
+TIMES = {
+    "DAYS1": ("2091-06-05", "2091-06-07"),
+    "SHORT1": ("2091-03-25", "20910325"),
+    "LONG1": ("2091-10-28", "2091-10-28"),
+    "SKIP1": ("2091-03-11T02:30", "2091-03-25T02:30"),
+    "TWICE1": ("2091-10-28T02:30", "2091-11-04 01:30"),
+    "ZONED1": ("2091-06-05T14:00+02:00", "2091-06-07T00:00Z"),
+    "NIGHT1": ("2091-06-05T14:00", "2091-06-07T00:00"),
+    "EVER1": ("2091-06-05", "9999-12-31"),
+}
+"""In 2091, the clocks change on 25 March and 28 October in Berlin, and on 11 March and 4 November
+in New York."""
+
+
+@pytest.mark.parametrize(
+    ("zone", "end"), [("Europe/Berlin", "2091-06-07T22:00"), ("none", "2091-06-08T04:00")]
+)
+def test_dates_and_times_are_read_as_by_the_command(cluster, tmp_path, zone, end):
+    gary, file = cluster.start("gary"), tmp_path / "bookings.csv"
+    gary.read("set", "time-zone", zone)
+    for plate, (first, last) in TIMES.items():
+        words = "list", "add", plate, "--only-group", "hotel", "--from", first, "--until", last
+        assert in_new_york(gary, *CTL_COMMAND, *words).returncode == 0
+    by_command = {it["plate"]: it["bookings"] for it in gary.read("list")["items"]}
+    assert by_command["DAYS1"][0]["until"] == f"{end}:00.000Z"
+
+    rows = [",".join((plate, *times)) for plate, times in TIMES.items()]
+    file.write_text("\n".join(["plate,from,until", *rows]))
+    done = run(gary, file)
+    assert (done.returncode, done.stdout, done.stderr) == (0, "", "")
+    assert {it["plate"]: it["bookings"] for it in gary.read("list")["items"]} == by_command
