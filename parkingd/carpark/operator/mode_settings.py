@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.operator.register_writes import write_registers
+from parkingd.core.events.improbable_terms import improbable_hours
 from parkingd.core.events.terms import EVERY_DAY, days_text
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.modes import ADMISSION, level_of_value, shown_hours
@@ -71,7 +72,11 @@ def set_timetable(shared: NodeContext, command: SetTimetable, now: Now) -> Chang
     change = SettingChange(shown_hours(value, gate), hours_text(old), hours_text(new))
     after = metadata.modes.after_write(gate, key, stored)
     outcome = write_timetable(shared, command, (key, stored), change, None, now)
-    warnings = [*_day_warnings(old, new), *(_exit_warnings(metadata, command) if new else ())]
+    warnings = [
+        *improbable_hours(command.typed_hours),
+        *_day_warnings(old, new),
+        *(_exit_warnings(metadata, command) if new else ()),
+    ]
     if new and after.mode(shared.clock.site_time(now)).source == PERSON:
         return extended(outcome, "", *warnings, _overridden(gate))
     return extended(outcome, _present_mode(shared, after, now), *warnings)
@@ -91,7 +96,9 @@ def set_admission(shared: NodeContext, command: SetRule, now: Now) -> Change | F
         words = " at all times; the hours are removed" if old else ""
     if old and old != new:
         words += f"; it replaces {old[0].value} {hours_text(old)}"
-    return extended(outcome, words, *_day_warnings(old, new))
+    return extended(
+        outcome, words, *improbable_hours(command.typed_hours), *_day_warnings(old, new)
+    )
 
 
 def write_timetable(

@@ -41,7 +41,7 @@ _REMOVALS_OMITTED: Final = Coded(
 )
 
 
-def import_list(session: Session, flags: PlateRow) -> int:
+def import_list(session: Session, flags: PlateRow, flag_warnings: list[str]) -> int:
     """Import the file and return the exit status. ``flags``: the values for empty cells."""
     given = session.args
     given.file = given.plate
@@ -62,7 +62,7 @@ def import_list(session: Session, flags: PlateRow) -> int:
     trouble = present if isinstance(present, Trouble) else None
     entries = [] if isinstance(present, Trouble) else present["items"]
     plan = ImportPlan(known, entries, now_ms, given.group if given.replace else None)
-    warnings = plan.warnings
+    warnings = [it for it in flag_warnings if it not in plan.warnings] + plan.warnings
     summary = {} if trouble else plan.summary()
     if trouble is not None and given.dry_run:
         warnings.append(f"the file was not compared with the present list: {trouble.reason}")
@@ -169,6 +169,7 @@ def _beyond_plan(answer: Document) -> list[str]:
         "plates_expired",
         "dates_changed",
         "holder_has_others",
+        "end_far_ahead",
     )
     coded = {it["text"]: Coded(it["text"], it["code"], **it["values"]) for it in answer["remarks"]}
     found = (coded.get(it, it) for it in warnings)

@@ -14,6 +14,11 @@ from parkingd.cli.text.times import duration_s, parse_end, parse_start, parse_ti
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.expired_plates import remove_expired
 from parkingd.client.operations.export import export_list
+from parkingd.core.events.improbable_terms import (
+    improbable_ends,
+    improbable_hours,
+    is_improbable_end,
+)
 from parkingd.core.events.terms import Terms, parse_days, parse_hours
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import rfc3339
@@ -43,7 +48,7 @@ def run_list(session: Session) -> int:
         case "import":
             until_ms, terms = _until_ms(session), _flag_terms(session)
             flags = PlateRow(0, "", None, until_ms, given.group, given.reason, terms)
-            return import_list(session, flags)
+            return import_list(session, flags, _improbable_flags(session, until_ms))
         case "export":
             done = export_list(
                 session.call, lambda text: session.out.writelines([text]), given.group
@@ -114,6 +119,14 @@ def _flag_terms(session: Session) -> Terms:
         given.permit or "",
         given.holder or "",
     )
+
+
+def _improbable_flags(session: Session, until_ms: int | None) -> list[str]:
+    """The warnings about ``--hours`` and ``--until`` of an import. The node cannot give them,
+    because it gets only canonical rows, and none in a dry run."""
+    given = session.args
+    is_far = until_ms is not None and is_improbable_end(until_ms, time.time_ns() // 1_000_000)
+    return improbable_hours([given.hours or ""]) + improbable_ends([given.until] if is_far else [])
 
 
 def _parsed(flag: str, parse: Callable[[str], str], text: str | None) -> str:

@@ -11,6 +11,8 @@ from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import DAY_MS
 
 _HALF_DAY_MINUTES: Final = DAY_MINUTES // 2
+_ONE_PM_MINUTES: Final = 13 * 60
+"""A start from this time on is written as on a 24-hour clock, so its end is too, as in ``18-8``."""
 _SHORT_END: Final = re.compile(r"-(?:[1-9](?:[:.]\d\d)?|1[01])\Z")
 """Matches an end that is not written as on a 24-hour clock, such as ``5`` and ``5:30``."""
 _CENTURY_MS: Final = 36_525 * DAY_MS
@@ -20,14 +22,14 @@ _SHOWN_MAX: Final = 5
 
 
 def improbable_hours(texts: Iterable[str]) -> list[str]:
-    """A warning for each typed range that passes midnight, but would also make sense if it ended
-    in the afternoon. The texts must be valid hours."""
+    """A warning for each typed range that passes midnight, but was probably written for a 12-hour
+    clock. The texts must be valid hours. Canonical text never causes a warning."""
     warnings: list[str] = []
     for typed in dict.fromkeys(it for text in texts for it in typed_items(text)):
         ((start, end),) = minute_ranges(typed)
-        afternoon = end - _HALF_DAY_MINUTES
-        if _SHORT_END.search(typed) and end > DAY_MINUTES and afternoon > start:
-            read, meant = ranges_text(((start, end),)), ranges_text(((start, afternoon),))
+        if start < _ONE_PM_MINUTES and end > DAY_MINUTES and _SHORT_END.search(typed):
+            read = ranges_text(((start, end),))
+            meant = ranges_text(((start, end - _HALF_DAY_MINUTES),))
             text = f"the hours {typed} are read as {read}, until the next day;"
             text += f" for the same day, write {meant}"
             warnings.append(Coded(text, "hours_pass_midnight", typed=typed, read=read, meant=meant))

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import (
@@ -59,14 +59,20 @@ def names_days(text: str) -> bool:
     return re.search(rf"\b{_WORD}", text.lower()) is not None
 
 
-def parse_rows(text: str) -> tuple[Terms, ...]:
-    """The rows of a text such as `EXAMPLE_ROWS`, without a zone. Raises ValueError."""
-    rows = []
+def typed_rows(text: str) -> Iterator[tuple[str, str]]:
+    """The days and the hours of each row, as they were typed. Raises ValueError."""
     for part in filter(None, map(str.strip, _BETWEEN_ROWS.split(text.lower()))):
         if (found := _ROW.fullmatch(part)) is None:
             reason = f"{part[:40]!r} does not name hours, or days and hours, as in {EXAMPLE_ROWS!r}"
             raise ValueError(Coded(reason, "invalid_hours"))
-        rows.append(Terms(days=parse_days(found[1]), hours=parse_hours(found[2])))
+        yield found[1], found[2]
+
+
+def parse_rows(text: str) -> tuple[Terms, ...]:
+    """The rows of a text such as `EXAMPLE_ROWS`, without a zone. Raises ValueError."""
+    rows = [
+        Terms(days=parse_days(days), hours=parse_hours(hours)) for days, hours in typed_rows(text)
+    ]
     if len(rows) > ROWS_MAX or sum(len(minute_ranges(it.hours)) for it in rows) > ALL_RANGES_MAX:
         reason = f"weekly hours have at most {ROWS_MAX} rows and {ALL_RANGES_MAX} ranges of hours"
         raise ValueError(Coded(reason, "too_many_hours"))

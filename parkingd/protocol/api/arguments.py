@@ -246,6 +246,18 @@ def parsed_text(
     return Text(0, length_max, check, example)
 
 
+def typed_text(
+    parse: Callable[[str], object], example: str, length_max: int = TEXT_LENGTH_MAX
+) -> Text:
+    """A text that ``parse`` accepts. It stays as it was typed, so that a warning can quote it."""
+
+    def unchanged(text: str) -> str:
+        parse(text)
+        return text
+
+    return parsed_text(unchanged, example, length_max)
+
+
 def _access_name(value: object, where: str) -> str:
     if not isinstance(value, str) or not access.is_name(value):
         raise UsageError(f"{where} is not valid", NAME_RULE)
@@ -351,7 +363,7 @@ REASON: Final = Text(0, TEXT_LENGTH_MAX, _reason)
 GROUP: Final = Text(0, GROUP_LENGTH_MAX, _group)
 NAMED_GROUP: Final = Text(1, GROUP_LENGTH_MAX, _named_group)
 DAYS: Final = parsed_text(parse_days, "mon-fri")
-HOURS: Final = parsed_text(parse_hours, "08:00-18:00")
+HOURS: Final = typed_text(parse_hours, "08:00-18:00")
 ZONE: Final = _name(ZONE_LENGTH_MAX)
 HOLDER: Final = _name(HOLDER_LENGTH_MAX)
 PERMIT: Final = _name(PERMIT_LENGTH_MAX)

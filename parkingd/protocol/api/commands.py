@@ -313,6 +313,8 @@ class SetRule(Attributed):
     reason: str = ""
     rows: tuple[Terms, ...] = ()
     """For ``admit``: the days and hours at which the value applies."""
+    typed_hours: tuple[str, ...] = field(default=(), compare=False)
+    """The hours of the rows as they were typed: see `improbable_hours`."""
 
 
 @frozen
@@ -341,6 +343,8 @@ class SetTimetable(Attributed):
     """The days, the hours and their zone; empty to remove them."""
     request: bytes | None
     reason: str = ""
+    typed_hours: tuple[str, ...] = field(default=(), compare=False)
+    """The hours of the rows as they were typed: see `improbable_hours`."""
 
 
 @frozen

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, KNOWN_FIELDS, Ticket
-from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.events.terms import NO_TERMS, Terms, parse_hours
 from parkingd.core.lot.groups import is_same_group
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
@@ -60,6 +60,8 @@ class ListRow(NamedTuple):
     terms: Terms = NO_TERMS
     keeps: tuple[str, ...] = ()
     """The fields of `Ticket` that keep their present value."""
+    typed_hours: str = ""
+    """The hours of ``terms`` as they were typed: see `improbable_hours`."""
 
     @property
     def ticket(self) -> Ticket:
@@ -110,7 +112,7 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
         elif given.get("merge") and argument.name not in cleared:
             keeps.append(field)
     ticket = Ticket(**values)._replace(is_denied=given.get("access") == "deny")
-    return ListRow(
+    row = ListRow(
         line,
         plate,
         ticket.is_denied,
@@ -120,6 +122,13 @@ def entry_row(line: int, plate: str, given: Mapping[str, object]) -> ListRow:
         ticket.terms,
         tuple(keeps),
     )
+    return _with_canonical_hours(row)
+
+
+def _with_canonical_hours(row: ListRow) -> ListRow:
+    if not (typed := row.terms.hours):
+        return row
+    return row._replace(terms=row.terms._replace(hours=parse_hours(typed)), typed_hours=typed)
 
 
 def check_booking(given: Mapping[str, object]) -> None:
@@ -229,7 +238,8 @@ def _import_row(row: object) -> ImportRow:
 
 
 def _list_rows(value: object, where: str) -> tuple[ListRow, ...]:
-    return tuple(map(_list_row, check_list(value, IMPORT_ROWS_MAX, where)))
+    rows = map(_list_row, check_list(value, IMPORT_ROWS_MAX, where))
+    return tuple(map(_with_canonical_hours, rows))
 
 
 def _conditions(value: object, where: str) -> tuple[Condition, ...]:

@@ -4,9 +4,15 @@ from __future__ import annotations
 
 from typing import Final
 
-from parkingd.core.events.terms import ALL_DAY, Terms, parse_hours
+from parkingd.core.events.terms import Terms, parse_hours
 from parkingd.core.lot.holidays import EXAMPLE_HOLIDAYS, NO_HOLIDAYS, Holidays
-from parkingd.core.lot.weekly_hours import EXAMPLE_ROWS, NO_HOURS, names_days, parse_rows, rows_text
+from parkingd.core.lot.weekly_hours import (
+    EXAMPLE_ROWS,
+    NO_HOURS,
+    names_days,
+    parse_rows,
+    typed_rows,
+)
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
     DAYS,
@@ -16,6 +22,7 @@ from parkingd.protocol.api.arguments import (
     Number,
     parsed_text,
     required,
+    typed_text,
 )
 from parkingd.protocol.values.limits import HOLD_S_MAX
 
@@ -23,11 +30,11 @@ _LIST_LENGTH_MAX: Final = 1_000
 """The longest text of rows or of dates."""
 
 
-def _hours(text: str) -> str:
-    """The canonical text of hours, of rows, or of `NO_HOURS`. An empty text stays empty."""
-    if (word := text.strip().lower()) in ("", NO_HOURS):
-        return word
-    return rows_text(parse_rows(text)) if names_days(text) else parse_hours(text) or ALL_DAY
+def _rows(text: str) -> tuple[Terms, ...]:
+    """The rows of a text of hours, of rows, or of `NO_HOURS`. Raises ValueError."""
+    if text.strip().lower() == NO_HOURS:
+        return ()
+    return parse_rows(text) if names_days(text) else (Terms(hours=parse_hours(text)),)
 
 
 END_ARGUMENTS: Final = (
@@ -38,7 +45,7 @@ WEEKLY_ARGUMENTS: Final = (
     Argument("days", DAYS, "The weekdays on which it applies, such as mon-fri"),
     Argument(
         "hours",
-        parsed_text(_hours, "06:00-19:00", _LIST_LENGTH_MAX),
+        typed_text(_rows, "06:00-19:00", _LIST_LENGTH_MAX),
         f"The hours at which it applies, such as 06:00-19:00, or days with their own hours, such"
         f" as '{EXAMPLE_ROWS}'; {NO_HOURS} removes days and hours",
     ),
@@ -60,29 +67,32 @@ def prepare_hold(fields: dict[str, object]) -> dict[str, object]:
 
 def prepare_timetable(fields: dict[str, object]) -> dict[str, object]:
     """Combine the values of `WEEKLY_ARGUMENTS` for a gate. Raises UsageError."""
-    if not (fields["days"] or fields["hours"]):
+    if not (fields["days"] or str(fields["hours"] or "").strip()):
         hint = f"give hours such as 6-19 or 0-24, or {NO_HOURS} to remove them"
         raise UsageError("the hours of the timetable are missing", hint)
-    rows = _take_rows(fields)
-    return fields | {"rows": rows}
+    rows, typed_hours = _take_rows(fields)
+    return fields | {"rows": rows, "typed_hours": typed_hours}
 
 
 def prepare_admission(fields: dict[str, object]) -> dict[str, object]:
     """Combine the values of `WEEKLY_ARGUMENTS` for admission. Raises UsageError."""
-    rows = _take_rows(fields)
-    return fields | {"rows": rows if any(it.is_weekly for it in rows) else ()}
+    rows, typed_hours = _take_rows(fields)
+    is_weekly = any(it.is_weekly for it in rows)
+    return fields | {"rows": rows if is_weekly else (), "typed_hours": typed_hours}
 
 
-def _take_rows(fields: dict[str, object]) -> tuple[Terms, ...]:
+def _take_rows(fields: dict[str, object]) -> tuple[tuple[Terms, ...], tuple[str, ...]]:
+    """Remove `WEEKLY_ARGUMENTS` from the fields. Returns the rows, and their hours as typed."""
     days, hours, zone = (str(fields.pop(it.name) or "") for it in WEEKLY_ARGUMENTS)
+    rows = tuple(it._replace(zone=zone) for it in _rows(hours))
     if not names_days(hours):
-        return (Terms(days=days, hours=parse_hours(hours), zone=zone),)
-    if hours == NO_HOURS:
+        return (rows[0]._replace(days=days),), (hours,)
+    if not rows:
         if days:
             hint = "to remove some days, give the remaining days with their hours"
             raise UsageError(f"the hours {NO_HOURS!r} apply to all days", hint)
-        return ()
+        return (), ()
     if days:
         hint = f"give all days with their hours, as in {EXAMPLE_ROWS!r}"
         raise UsageError("the days are given twice: alone, and with the hours", hint)
-    return tuple(it._replace(zone=zone) for it in parse_rows(hours))
+    return rows, tuple(typed for _, typed in typed_rows(hours))

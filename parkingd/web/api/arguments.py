@@ -261,7 +261,8 @@ def _plate_row(line: int, plate: str, values: list[Any]) -> list[object]:
         if value is not None
     }
     row = entry_row(line, plate, given)
-    sent = [line, row.plate, *row.ticket.known_values, list(row.keeps)]
+    as_typed = row.ticket._replace(hours=row.typed_hours)
+    sent = [line, row.plate, *as_typed.known_values, list(row.keeps)]
     return [*sent, source] if (source := given.get(BLOCK_SOURCE.name)) else sent
 
 

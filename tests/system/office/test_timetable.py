@@ -246,6 +246,24 @@ def test_saturday_gets_its_own_hours_and_the_weekdays_stay(site: Site) -> None:
     desk.sees("Gate 1\nOpen Sat 09:00-14:00")
 
 
+def test_each_form_warns_of_hours_that_were_probably_meant_for_the_afternoon(site: Site) -> None:
+    desk = site.desk
+    site.sign_in("operator")
+    enter(desk, "Known plates", "Add a plate", plate="ABC123")
+    desk.evaluate("document.querySelector('dialog details').open = true")
+    pick(desk, until="2569-11-15")
+    save(desk, hours="9-5")
+    desk.sees("The hours 9-5 are read as 09:00-05:00, until the next day.")
+    desk.sees("An end is over 100 years ahead: 2569-11-16 00:00.")
+
+    desk.go_to("settings")
+    save(desk, "Add hours", hours="8-6")
+    desk.sees("For the same day, write 08:00-18:00.")
+    enter(desk, "Change: Who may", "Everybody at certain hours", days="Mon-Fri", hours="7-19")
+    save(desk, "Add other days", days2="Sat", hours2="9-2")
+    desk.sees("For the same day, write 09:00-14:00.")
+
+
 def test_a_holiday_is_entered_ahead_and_outlasts_a_hold(site: Site) -> None:
     node, desk = site.node, site.desk
     monday, tuesday, later, latest = (site.date(it) for it in (3, 4, 30, 41))
