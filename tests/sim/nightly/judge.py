@@ -5,6 +5,8 @@
    too may stay, if a warning announces it on the other dates.
 3. If the latest release refuses a file, and the tree admits one of its blocked or expired cars,
    the tree warns of that column.
+4. The tree admits no car that an attendant has blocked, whatever the releases do. Only an explicit
+   word of the file, such as `allow`, lifts that block.
 
 The cases that rules 2 and 3 permit are reported, but are not failures.
 """
@@ -13,6 +15,8 @@ from __future__ import annotations
 
 import re
 from typing import NamedTuple
+
+from tests.sim.nightly.nights import BLOCKED_BY_HAND
 
 _REFUSED = 2
 _ANNOUNCEMENT = "refuse the file"
@@ -28,6 +32,8 @@ class Finding(NamedTuple):
 
 def faults(layout, night, outcome):
     """Yields each difference from the truth, as its kind and its plate."""
+    if outcome.lacks_flag:
+        yield "an attendant's command is refused", ""
     if outcome.status:
         yield f"status {outcome.status}: {_gist(outcome.messages)}", ""
         return
@@ -61,6 +67,7 @@ def findings(keeper, releases, tree):
         _lost_readings(keeper, releases, tree),
         _refusals_by_date(releases, tree),
         _lost_refusals(keeper, latest, tree),
+        _lost_blocks(keeper, tree),
     )
     worst = (max(rule, key=lambda it: it.is_failure, default=None) for rule in rules)
     return list(filter(None, worst))
@@ -105,6 +112,15 @@ def _lost_refusals(keeper, release, tree):
                 cause = f"{obstacle} car admitted {'with' if is_named else 'without'} a warning"
                 cause += f"; formerly refused: {_gist(old.messages)}"
                 yield Finding(cause, number, is_failure=not is_named)
+
+
+def _lost_blocks(keeper, tree):
+    for number, (night, outcome) in enumerate(zip(keeper.nights, tree, strict=True)):
+        if outcome.status == _REFUSED:
+            continue
+        for day, admitted in zip(night.visits, outcome.admitted, strict=True):
+            if any(it.is_blocked_by_hand(day) and it.plate in admitted for it in night.cars):
+                yield Finding(f"a car is admitted, although {BLOCKED_BY_HAND}", number)
 
 
 def _gist(messages):

@@ -1,4 +1,4 @@
-"""Draws a keeper's true list, and how it changes from night to night.
+"""Draws a keeper's true list, and how the file and an attendant change it from night to night.
 
 Nothing here comes from the product, so that the truth cannot share a fault with the importer.
 """
@@ -17,6 +17,7 @@ _FIRST_DAY = date(2027, 1, 1)
 """It is later than the clock of a new scripted node."""
 _VISITS = (0, 12, 500)
 """In days from a night: when the cars come, if no further file is imported."""
+BLOCKED_BY_HAND = "blocked by hand"
 
 
 @dataclass(frozen=True)
@@ -29,8 +30,13 @@ class Car:
     first_day: date | None = None
     last_day: date | None = None
     is_blocked: bool = False
+    """Whether the file blocks it."""
+    last_day_blocked_by_hand: date | None = None
+    """`date.max` for a block without an end."""
     is_listed: bool = True
     has_row: bool = True
+    is_expected: bool = False
+    """Whether it has yet to enter the file."""
     history: str = "a car"
     """The last change of its access, for reports."""
 
@@ -39,13 +45,17 @@ class Car:
         return "".join(filter(str.isalnum, self.written_plate))
 
     @property
-    def may_owe(self):
-        """A release that takes a name for a denial would block such a debtor by accident."""
+    def may_be_blocked(self):
+        """A release that takes a name for a denial would block such a car by accident."""
         return self.holder not in vocabulary.NAMES_LIKE_DENIALS
+
+    def is_blocked_by_hand(self, day):
+        return day <= (self.last_day_blocked_by_hand or date.min)
 
     def obstacle(self, day):
         """Why the car is denied on this day, or None."""
         obstacles = {
+            BLOCKED_BY_HAND: self.is_blocked_by_hand(day),
             "not listed": not self.is_listed,
             "blocked": self.is_blocked,
             "expired": self.last_day and self.last_day < day,
@@ -79,6 +89,7 @@ class Keeper:
             self._holders.insert(
                 -self._rng.randint(1, 5), self._rng.choice(vocabulary.NAMES_LIKE_DENIALS)
             )
+        self._has_attendant = self.layout.kind != "blocks" and self._has(0.5)
         self._cars: list[Car] = []
         self.nights = [self._night(number) for number in range(self._rng.randint(3, 5))]
 
@@ -95,7 +106,13 @@ class Keeper:
         cars = [*self._cars[:1], *map(self._changed, self._cars[1:])]
         for _ in range(self._rng.randint(0, 2) if number else self._rng.randint(2, 6)):
             cars.append(self._newcomer(is_first=not cars))
-        self._cars = cars
+        if self._has_attendant:
+            cars[1:] = map(self._attended, cars[1:])
+            if self._has(0.3):
+                car = self._newcomer(is_first=False)
+                car = replace(car, has_row=False, is_listed=False, is_expected=True)
+                cars.append(self._blocked_by_hand(car) if car.plate and car.may_be_blocked else car)
+        self._cars = cars = list(map(self._imported, cars))
         rows = self.layout.rows([it for it in cars if it.has_row], self._day)
         return Night(self._day, self._by_hand, rows, [it for it in cars if it.plate])
 
@@ -116,11 +133,15 @@ class Keeper:
             car = replace(car, last_day=self._in_days(*((-60, -1) if is_over else (9, 90))))
         if layout.kind == "blocks" and plate:
             self._by_hand.append(["list", "add", car.plate])
-        is_debtor = layout.kind == "billing" and not is_first and self._has(0.25) and car.may_owe
+        is_debtor = (
+            layout.kind == "billing" and not is_first and self._has(0.25) and car.may_be_blocked
+        )
         return replace(car, is_blocked=is_debtor or layout.kind == "blocks")
 
     def _changed(self, car):
         layout = self.layout
+        if car.is_expected and self._has(0.6):
+            return replace(car, has_row=True, is_listed=True, is_expected=False)
         if not (car.has_row and car.is_listed and car.plate):
             return car
         if self._has(0.1):
@@ -129,11 +150,49 @@ class Keeper:
             return replace(car, has_row=is_cancelled, is_listed=is_listed, history="a leaver")
         if car.last_day and car.last_day < self._day + timedelta(20) and self._has(0.5):
             car = replace(car, last_day=self._in_days(30, 90))
-        if layout.kind == "billing" and self._has(0.5 if car.is_blocked else 0.15) and car.may_owe:
+        if (
+            layout.kind == "billing"
+            and self._has(0.5 if car.is_blocked else 0.15)
+            and car.may_be_blocked
+        ):
             history = "a debtor who has paid" if car.is_blocked else "a new debtor"
             return replace(car, is_blocked=not car.is_blocked, history=history)
-        if layout.kind in ("bookings", "plain") and not car.is_blocked and self._has(0.06):
-            region = ["--region", car.region] if layout.has("region") else []
-            self._by_hand.append(["list", "add", car.plate, *region, "--deny"])
-            return replace(car, is_blocked=True, history="a car with an attendant's block")
         return car
+
+    def _imported(self, car):
+        """The car after the import. Only an explicit word of the file lifts a block by hand."""
+        is_allowed = self.layout.allows_explicitly and car.has_row and not car.is_blocked
+        if is_allowed and car.is_blocked_by_hand(self._day):
+            history = "a car whose block by hand the file has lifted"
+            return replace(car, last_day_blocked_by_hand=None, history=history)
+        return car
+
+    def _attended(self, car):
+        """The car after the attendant may have blocked it, or lifted that block."""
+        if not (
+            car.has_row and car.is_listed and car.plate and self._has(0.2) and car.may_be_blocked
+        ):
+            return car
+        if not car.is_blocked_by_hand(self._day):
+            return self._blocked_by_hand(car)
+        self._add_by_hand(car)
+        history = "a car whose block the attendant has lifted"
+        return replace(car, last_day_blocked_by_hand=None, history=history)
+
+    def _blocked_by_hand(self, car):
+        flags, last_day, history = ["--deny"], date.max, "a car with an endless block by hand"
+        if self._has(0.4):
+            last_day, history = self._in_days(1, 25), "a car with a timed block by hand"
+            flags += ["--until", last_day.isoformat(), "--keep-rest"]
+        if self._has(0.5):
+            flags += ["--reason", "damaged the barrier"]
+        if self._has(0.4):
+            flags += ["--group", self._rng.choice(("banned", car.group or "banned"))]
+        if self._has(0.4):
+            flags.append("--merge")
+        self._add_by_hand(car, *flags)
+        return replace(car, last_day_blocked_by_hand=last_day, history=history)
+
+    def _add_by_hand(self, car, *flags):
+        region = ["--region", car.region] if self.layout.has("region") else []
+        self._by_hand.append(["list", "add", car.plate, *region, *flags])

@@ -26,6 +26,8 @@ class Outcome(NamedTuple):
     """The admitted plates on each day of `Night.visits`; empty after a refusal."""
     on_other_dates: list[tuple[int, str]]
     """The status and the messages of each dry run."""
+    lacks_flag: bool
+    """Whether it could not take an attendant's command, as 0.5.0 has no ``--keep-rest``."""
 
     @property
     def runs(self):
@@ -66,8 +68,9 @@ class Version:
         for steps in self._steps_by_night:
             _, _, *commands, imported = (next(results) for _ in steps)
             by_hand = len(commands) - len(OTHER_DATES)
-            assert all(it == 0 for it, _ in commands[:by_hand]), commands
-            outcomes.append(Outcome(*imported, commands[by_hand:]))
+            errors = [text for status, text in commands[:by_hand] if status]
+            assert all("unknown flag --keep-rest" in it for it in errors), errors
+            outcomes.append(Outcome(*imported, commands[by_hand:], lacks_flag=bool(errors)))
         return outcomes
 
     def _steps(self, layout, night):
