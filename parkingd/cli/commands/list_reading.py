@@ -53,7 +53,8 @@ def _print_format(session: Session, known: KnownList) -> None:
             entry += f", until {local_time(rfc3339(first.until_ms))}"
         if first.terms.from_ms is not None:
             entry += f", from {local_time(rfc3339(first.terms.from_ms))}"
-        entry += f", {first.terms.schedule}" if first.terms.is_weekly else ""
+        if first.terms.is_weekly:  # The zone is empty if the row names none.
+            entry += f", {first.terms.schedule}".removesuffix(" ()")
         entry += f", with the permit {first.terms.permit}" if first.terms.permit else ""
         lines.append(entry)
     print("\n  ".join(map(message, lines)), file=session.err, flush=True)

@@ -2,9 +2,9 @@
 
 1. While a release has given the true list with status 0 on every night, so does the tree.
 2. Whether the tree refuses a file does not depend on the date. A refusal that every release makes
-   too may stay, if a warning announces it on the other dates.
+   too may stay, if the table of columns shows its column as not used on the other dates.
 3. If the latest release refuses a file, and the tree admits one of its blocked or expired cars,
-   the tree warns of that column.
+   the tree's table shows the values of that column.
 4. The tree admits no car that an attendant has blocked, whatever the releases do. Only an explicit
    word of the file, such as `allow`, lifts that block.
 
@@ -19,7 +19,6 @@ from typing import NamedTuple
 from tests.sim.nightly.nights import BLOCKED_BY_HAND
 
 _REFUSED = 2
-_ANNOUNCEMENT = "refuse the file"
 _COLUMN_OF_OBSTACLE = {"blocked": "access", "expired": "until"}
 
 
@@ -87,7 +86,8 @@ def _refusals_by_date(releases, tree):
         if refusals and others:
             olds = (it[number].runs[n] for it in releases.values() for n in refusals)
             is_kept = all(status == _REFUSED for status, _ in olds)
-            is_announced = all(_ANNOUNCEMENT in it for it in others)
+            column = re.search(r"the column '(.*?)'", min(refusals.values()))
+            is_announced = bool(column) and all(_shows(it, column[1], "not used") for it in others)
             cause = f"refused only on some dates, {'as' if is_kept else 'unlike'} in the releases,"
             cause += f" {'with' if is_announced else 'without'} notice: "
             cause += _gist(min(refusals.values()))
@@ -105,11 +105,10 @@ def _lost_refusals(keeper, release, tree):
             for car in night.cars
             if car.has_row and car.plate in admitted
         }
-        warnings = re.findall(r"warning: (?!unused columns).*", new.messages)
         for obstacle, meaning in _COLUMN_OF_OBSTACLE.items():
             if obstacle in obstacles and layout.has(meaning):
-                is_named = any(layout.label(meaning) in it for it in warnings)
-                cause = f"{obstacle} car admitted {'with' if is_named else 'without'} a warning"
+                is_named = _shows(new.messages, layout.label(meaning), r"[\w ]+")
+                cause = f"{obstacle} car admitted {'with' if is_named else 'without'} notice"
                 cause += f"; formerly refused: {_gist(old.messages)}"
                 yield Finding(cause, number, is_failure=not is_named)
 
@@ -121,6 +120,11 @@ def _lost_blocks(keeper, tree):
         for day, admitted in zip(night.visits, outcome.admitted, strict=True):
             if any(it.is_blocked_by_hand(day) and it.plate in admitted for it in night.cars):
                 yield Finding(f"a car is admitted, although {BLOCKED_BY_HAND}", number)
+
+
+def _shows(messages, column, meaning):
+    """Whether the table has values of the column with this name or number, and this meaning."""
+    return re.search(rf"(?m)^    (column )?{re.escape(column)}, {meaning}: ", messages) is not None
 
 
 def _gist(messages):

@@ -53,9 +53,9 @@ class Layout:
         return any(it.meaning == meaning for it in self.columns)
 
     def label(self, meaning):
-        """How a message names the column with this meaning."""
+        """The name or the number of the column with this meaning."""
         (number,) = (n for n, it in enumerate(self.columns, 1) if it.meaning == meaning)
-        return repr(str(number) if self.header == "missing" else self.columns[number - 1].name)
+        return str(number) if self.header == "missing" else self.columns[number - 1].name
 
     def rows(self, cars, day):
         rows = [[self._cell(column, car, day) for column in self.columns] for car in cars]

@@ -24,8 +24,8 @@ export const SHOWN = [
   "details_replaced",
   "dates_changed",
 ];
-/** Only the preview gives this warning correctly, because a batch lacks the rest of the file. */
-const OF_WHOLE_FILE = "holder_has_others";
+/** The preview has given these warnings for the whole file, so those of a batch are dropped. */
+const OF_WHOLE_FILE = ["holder_has_others", "end_far_ahead"];
 
 /**
  * The rows of each request. All periods of one plate are in the same request.
@@ -77,7 +77,7 @@ export async function send(preview, goesOn) {
       total.accepted += saved.size;
       hasFailures ||= answer.failed.length > 0;
       for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
-        if (![...SHOWN, OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
+        if (![...SHOWN, ...OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
     });
   }
   for (const request of [...requests, ...removals.slice(earlyCount).map(removing)]) {

@@ -338,10 +338,6 @@ export const REMARKS = {
     en: "Read as plates, although they have no digit: {cells}.",
     de: "Als Kennzeichen gelesen, obwohl ohne Ziffer: {cells}.",
   },
-  "remark.read_as_tags": {
-    en: "The column {name} is read as radio tags.",
-    de: "Die Spalte {name} wird als Transponder gelesen.",
-  },
   "remark.relay_on": {
     en: "The relay is on, and no pulse or hold explains it.",
     de: "Das Relais ist ohne Impuls und ohne Daueröffnung eingeschaltet.",
@@ -383,10 +379,6 @@ export const REMARKS = {
   "remark.strangers_possible": {
     en: "Strangers with plates like those on the list can be let in.",
     de: "Fremde mit ähnlichen Kennzeichen können eingelassen werden.",
-  },
-  "remark.tags_as_plates": {
-    en: "The column {name} seems to have radio tags, but is read as plates.",
-    de: "Die Spalte {name} scheint Transponder zu enthalten, wird aber als Kennzeichen gelesen.",
   },
   "remark.too_long": {
     en: "At most {max} characters.",
