@@ -56,15 +56,20 @@ class Entrances:
 
     def ctl(self, *words):
         """A command line that succeeds. Returns its JSON."""
+        status, out, err = self.run(*words, "--json")
+        assert status == 0, (words, out, err)
+        return json.loads(out)
+
+    def run(self, *words):
+        """The exit status, standard output and standard error of a command line."""
         with (
             self._clock(),
             patch.object(Session, "call", self.call),
             redirect_stdout(io.StringIO()) as out,
             redirect_stderr(io.StringIO()) as err,
         ):
-            status = main([*map(str, words), "--json"])
-        assert status == 0, (words, out.getvalue(), err.getvalue())
-        return json.loads(out.getvalue())
+            status = main(list(map(str, words)))
+        return status, out.getvalue(), err.getvalue()
 
     def upload(self, content):
         """The requests of the office's import, for a file in base64. Returns the preview."""

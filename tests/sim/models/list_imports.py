@@ -1,0 +1,127 @@
+"""Imports a file of known plates at a scripted node, in the order of requests of each client."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from itertools import groupby
+from operator import itemgetter
+from typing import NamedTuple
+
+from parkingd.client.control.client import Trouble
+from parkingd.errors import UsageError
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.web.api.list_preview import list_preview
+from tests.sim.models.entrances import Entrances
+
+ROUTES = ("command", "office", "program")
+"""A program of an earlier release sends all removals of the preview, and then all its items."""
+
+NO_ANSWER = Trouble("no_answer", "the connection was lost")
+
+
+class Import(NamedTuple):
+    """A file and its flags."""
+
+    text: str
+    group: str | None = None
+    columns: tuple[str, ...] = ()
+    words: tuple[str, ...] = ()
+    deny: bool = False
+    replace: bool = False
+
+    @property
+    def flags(self):
+        flags = [f"--column={it}" for it in self.columns] + [f"--word={it}" for it in self.words]
+        flags += [f"--group={self.group}"] if self.group else []
+        return flags + [f"--{it}" for it in ("deny", "replace") if getattr(self, it)]
+
+
+class Failing(NamedTuple):
+    """The request that fails, and whether the node has carried it out."""
+
+    verb: str
+    number: int
+    """1 for the first request with this verb."""
+    is_carried_out: bool
+
+
+class Importer(Entrances):
+    def __init__(self, box, folder):
+        super().__init__(box)
+        self._file = folder / "list.csv"
+        self._failing = None
+        self.verbs = []
+        """The requests since the last import began."""
+
+    def call(self, verb, args, take_items=None):
+        self.verbs.append(verb)
+        if self._failing and self._failing[:2] == (verb, self.verbs.count(verb)):
+            if self._failing.is_carried_out:
+                super().call(verb, args)
+            return NO_ANSWER
+        return super().call(verb, args, take_items)
+
+    def command(self, job, *flags):
+        """The exit status and the JSON of `list import`; None instead of JSON after an error."""
+        self._file.write_text(job.text)
+        status, out, _ = self.run("list", "import", self._file, *job.flags, *flags, "--json")
+        return status, json.loads(out) if status in (0, 1) else None
+
+    def preview(self, job):
+        """The response of `list_preview`; None after an error."""
+        content = b64encode(job.text.encode()).decode()
+        choices = "\n".join(job.columns), "\n".join(job.words)
+        try:
+            with self._clock():
+                found = list_preview(
+                    self.call, content, "list.csv", job.group, None, *choices, job.deny, job.replace
+                )
+        except UsageError:
+            return None
+        if isinstance(found, Trouble):
+            return None
+        assert found["question"] is None
+        return found | {"items": list(found["items"]), "changes": list(found["changes"])}
+
+    def send(self, route, job, failing=None):
+        """Import the file. Returns the status of the command, and the lines of the failed rows.
+        The other routes return only the rows that the node refuses."""
+        self.verbs, self._failing = [], failing
+        try:
+            if route == "command":
+                status, result = self.command(job)
+                return status, result and result["failed"]
+            preview = self.preview(job)
+            return None, preview and self._send_all(_requests(route, preview))
+        finally:
+            self._failing = None
+
+    def _send_all(self, requests):
+        failed = []
+        for verb, body in requests:
+            if failed and verb == "list_remove":
+                continue
+            response = self.http(verb, **body)
+            if response is NO_ANSWER:
+                break
+            if isinstance(response, Trouble):
+                assert (verb, response.code) == ("list_remove", ErrorCode.NOT_LISTED), response
+            else:
+                failed += response.get("failed", ())
+        return failed
+
+
+def _requests(route, preview):
+    """The office's order is that of ``views/import-requests.js``, with one plate in a batch."""
+    removals = [("list_remove", it) for it in preview["removals"]]
+    if route == "program":
+        return removals + [("list_rows", {"rows": preview["items"]})] * bool(preview["items"])
+    changed = {it["plate"] for it in preview["changes"]}
+    batches = [
+        ("list_rows", {"rows": list(rows)})
+        for plate, rows in groupby(preview["items"], itemgetter("plate"))
+        if plate in changed
+    ]
+    early = preview["early_removals"]
+    return removals[:early] + batches + removals[early:]

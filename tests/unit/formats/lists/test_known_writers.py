@@ -1,0 +1,208 @@
+"""Attendants, booking programs and imports write to one list, and each keeps to its own entries."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.lists import import_rows, known_plan, known_removals
+from parkingd.carpark.operator import list_writes
+from tests.sim.models.list_imports import ROUTES, Failing, Import, Importer
+from tests.support.ruled_lots import lot_with
+from tests.support.tickets import PLATE, Diary
+
+PAYMENTS = {"words": ("paid=allow", "overdue=deny")}
+HOLDS = {"columns": ("blocked=status",)}
+HOTEL = {"words": ("confirmed=allow", "cancelled=ignore")}
+STAFF = {"group": "staff", "replace": True}
+
+
+class Desk(Diary):
+    """In `days`, a letter is the initial of a group, and ``X`` is a block."""
+
+    def __init__(self, folder):
+        super().__init__(*lot_with("a"))
+        self.node = Importer(self.box, folder)
+
+    def job(self, text, **flags):
+        """In the text, ``{3}`` stands for the start of day 3."""
+        return Import(text.format(*(rfc3339(self.ms(it)) for it in range(10))), **flags)
+
+    def load(self, text, **flags):
+        """Import the file. Returns the exit status, and the text of each warning by its code."""
+        status, result = self.node.command(self.job(text, **flags))
+        return status, {it["code"]: it["text"] for it in result.get("remarks", ())}
+
+    def say(self, word, **flags):
+        """Import a row that has only the plate and this word."""
+        return self.load(f"plate,status\n{PLATE},{word}", **flags)
+
+    def listed(self):
+        return {it["plate"]: it for it in self.node.http("list")["items"]}
+
+    def export(self):
+        return Import(self.node.run("list", "export")[1])
+
+
+@pytest.fixture
+def desk(tmp_path):
+    return Desk(tmp_path)
+
+
+def limit_plates(monkeypatch, count):
+    for module in (list_writes, known_plan, known_removals):
+        monkeypatch.setattr(module, "LISTED_MAX", count)
+
+
+# --- blocks ------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("blocks", "lifts", "flags"), [("overdue", "paid", PAYMENTS), ("yes", "no", HOLDS)]
+)
+def test_a_flags_word_lifts_its_own_block_whatever_the_note(desk, blocks, lifts, flags):
+    desk.add(None, None, group="staff", reason="has key 12")
+    desk.say(blocks, **flags)
+    assert desk.days() == "XXXXXXXXX"
+    _, warnings = desk.say(lifts, **flags)
+    assert desk.days() == "sssssssss"
+    assert PLATE in warnings["denial_lifted_by_file"]
+
+
+@pytest.mark.parametrize(
+    "block",
+    [
+        lambda desk: desk.add(None, None, access="deny"),
+        lambda desk: desk.load(PLATE, deny=True),
+        lambda desk: desk.say("stolen", **PAYMENTS),
+    ],
+    ids=["person", "deny", "stolen"],
+)
+def test_a_flags_word_neither_takes_over_nor_lifts_an_explicit_block(desk, block):
+    block(desk)
+    desk.say("overdue", **PAYMENTS)
+    status, warnings = desk.say("paid", **PAYMENTS)
+    assert (status, desk.days()) == (0, "XXXXXXXXX")
+    assert PLATE in warnings["blocks_stay"]
+
+
+def test_a_person_who_repeats_the_block_of_a_flags_word_makes_it_explicit(desk):
+    desk.say("overdue", **PAYMENTS)
+    desk.add(None, None, access="deny")
+    desk.say("paid", **PAYMENTS)
+    assert desk.days() == "XXXXXXXXX"
+
+
+@pytest.mark.parametrize(
+    ("of_block", "of_row", "days"),
+    [("staff", "Staff", "S"), ("staff", None, "s"), ("staff", "hotel", "X"), (None, "hotel", "X")],
+)
+def test_a_flags_word_lifts_no_block_in_another_group(desk, of_block, of_row, days):
+    desk.say("overdue", group=of_block, **PAYMENTS)
+    desk.say("paid", group=of_row, **PAYMENTS)
+    assert desk.days() == days * 9
+
+
+def test_a_row_applies_in_the_time_that_a_block_leaves(desk):
+    desk.add(3, 5, access="deny", group="banned")
+    desk.load("plate,from,until,status\nKA314,{2},{8},confirmed", group="hotel", **HOTEL)
+    assert desk.days() == ".hXXhhh.."
+
+
+def test_an_explicit_allow_lifts_any_block(desk):
+    desk.add(None, None, access="deny", group="banned")
+    desk.say("allow", group="staff", **PAYMENTS)
+    assert desk.days() == "sssssssss"
+
+
+def test_a_row_without_a_word_is_reported_if_its_plate_is_blocked(desk):
+    desk.say("overdue", **PAYMENTS)
+    status, _ = desk.load(PLATE)
+    assert (status, desk.days()) == (1, "XXXXXXXXX")
+
+
+def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
+    text = "plate,status\nKA314,{}\nMU907,confirmed"
+    desk.load(text.format("confirmed"), group="hotel", **HOTEL)
+    _, warnings = desk.load(text.format("cancelled"), group="hotel", **HOTEL)
+    assert warnings["ignored_stay_valid"].endswith("--replace would remove them: KA314 (line 2)")
+    _, warnings = desk.load(text.format("cancelled"), group="hotel", replace=True, **HOTEL)
+    assert ("ignored_stay_valid" in warnings, desk.days()) == (False, ".........")
+
+
+def test_an_ignored_row_says_nothing_about_a_ticket_of_another_group(desk):
+    desk.add(None, None, group="staff")
+    assert "ignored_stay_valid" not in desk.say("cancelled", group="hotel", **HOTEL)[1]
+
+
+# --- bookings ----------------------------------------------------------------------------
+
+
+def test_a_ticket_takes_nothing_from_a_booking(desk):
+    desk.book(2, 3, reason="room 7")
+    desk.load(PLATE, **STAFF)
+    assert (desk.days(), desk.listed()[PLATE]["reason"]) == ("sssssssss", "")
+
+
+def test_a_booking_keeps_the_time_that_a_row_does_not_cover(desk):
+    desk.book(2, 8)
+    desk.load("plate,from,until\nKA314,{4},{6}", **STAFF)
+    assert desk.days() == ".hhsshh.."
+    desk.cancel(2)
+    assert desk.days() == "...ss...."
+
+
+def test_a_row_that_names_the_group_of_a_booking_edits_it(desk):
+    desk.book(2, 4)
+    desk.load("plate,note\nKA314,room 7", group="hotel")
+    assert desk.days(field="reason") == ".rr......"
+    desk.cancel(2)
+    assert desk.days() == "........."
+
+
+@pytest.mark.parametrize("route", ROUTES)
+def test_an_export_of_a_booking_and_a_block_changes_nothing(desk, route):
+    desk.book(2, 4)
+    desk.load("plate,status\nMU907,overdue", **PAYMENTS)
+    before = desk.listed()
+    assert desk.node.send(route, desk.export())[1] == []
+    assert desk.listed() == before
+
+
+# --- the order of requests ---------------------------------------------------------------
+
+
+def stop_at(desk, route, job, verb, number=1):
+    """Import a file, and lose the connection before the request with this verb and number."""
+    desk.node.send(route, job, Failing(verb, number, is_carried_out=False))
+
+
+@pytest.mark.parametrize("route", ["command", "office"])
+def test_the_old_plate_is_removed_after_the_new_one_is_listed(desk, route):
+    desk.load("OLD1", **STAFF)
+    job = desk.job("NEW1", **STAFF)
+    stop_at(desk, route, job, "list_rows")
+    assert list(desk.listed()) == ["OLD1"]
+    stop_at(desk, route, job, "list_remove")
+    assert list(desk.listed()) == ["NEW1", "OLD1"]
+    desk.node.send(route, job)
+    assert list(desk.listed()) == ["NEW1"]
+
+
+def test_a_full_list_first_loses_a_plate_whose_holder_gets_no_new_one(desk, monkeypatch):
+    limit_plates(monkeypatch, 3)
+    desk.load("plate,holder\nOLD1,Flat 1\nOLD2,Flat 2\nOLD3,Flat 3", **STAFF)
+    job = desk.job("plate,holder\nNEW1,Flat 1\nOLD3,Flat 3", **STAFF)
+    preview = desk.node.preview(job)
+    assert [it["plate"] for it in preview["removals"]] == ["OLD2", "OLD1"]
+    assert preview["early_removals"] == 1
+    assert desk.node.send("command", job) == (0, [])
+    assert list(desk.listed()) == ["NEW1", "OLD3"]
+
+
+def test_nothing_is_removed_if_a_new_plate_does_not_fit(desk, monkeypatch):
+    limit_plates(monkeypatch, 1)
+    desk.load("OLD1", **STAFF)
+    status, warnings = desk.load("NEW1\nNEW2", **STAFF)
+    assert (status, "nothing_removed" in warnings, list(desk.listed())) == (1, True, ["OLD1"])
