@@ -193,11 +193,12 @@ def written(
 
 
 def attributed(row: Ticket, periods: Sequence[Ticket]) -> Ticket:
-    """The row with its writer. A row that only repeats or shortens one of these periods keeps the
-    booking and the source of that period. Any other block without a source is explicit."""
+    """The row with its writer. A row that only repeats or shortens the period that governs at its
+    start keeps that period's booking and source. Any other block without a source is explicit."""
     if row.block_source:
         return row
-    for old in periods:
+    if periods:
+        old = periods[governing(periods, row.start)]
         is_within = old.start <= row.start and row.end <= old.end
         if is_within and have_equal_terms(row._replace(unknown=old.unknown), old):
             source = old.block_source if old.is_denied else ""

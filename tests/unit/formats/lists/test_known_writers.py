@@ -122,6 +122,15 @@ def test_a_row_without_a_word_is_reported_if_its_plate_is_blocked(desk):
     assert (status, desk.days()) == (1, "XXXXXXXXX")
 
 
+@pytest.mark.parametrize("route", ROUTES)
+def test_an_export_keeps_an_explicit_block_that_follows_an_equal_one_of_a_flags_word(desk, route):
+    desk.say("overdue", group="staff", **PAYMENTS)
+    desk.add(4, None, access="deny", group="staff")
+    desk.node.send(route, desk.export())
+    desk.say("paid", **PAYMENTS)
+    assert desk.days() == "sssXXXXXX"
+
+
 def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
     text = "plate,status\nKA314,{}\nMU907,confirmed"
     desk.load(text.format("confirmed"), group="hotel", **HOTEL)
