@@ -14,7 +14,7 @@ from functools import cache, partial
 from parkingd.core.cars.blocks import around, beneath, protected
 from parkingd.core.cars.bookings import yielded
 from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, Ticket, attributed, effective, written
-from parkingd.core.lot.groups import is_same_group
+from parkingd.core.events.terms import group_key
 from parkingd.core.time.zones import zone_name
 from parkingd.formats.lists.known_list import KnownList, PlateRow
 from parkingd.system.time_zones import stored_zone
@@ -50,21 +50,23 @@ class RowMerger:
             lacking = [it for it in later if it.start not in starts]
         # The first period supplies the fields that the file does not mention.
         periods = [*before[:1], *(it for it in before[1:] if it not in lacking)]
-        for row in rows:
-            periods = self._with_row(periods, row)
+        periods = self._with_rows(periods, rows)
         after = [attributed(self._with_zone(it), before) for it in periods if it not in lacking]
         return [it for _, it in yielded(after)]
 
-    def _with_row(self, periods: list[Ticket], row: PlateRow) -> list[Ticket]:
-        bookings = [
-            it for it in periods if it.booked and not is_same_group(it.group, row.group or "")
-        ]
-        blocks = self.protected_blocks(periods, row)
-        own = beneath([it for it in periods if it not in bookings], blocks)
-        own = written(own, self._ticket(row), self._keeps(own, row), self._now_ms)
-        if blocks:
-            own = around(blocks, own, self._now_ms)
+    def _with_rows(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:
+        named = {group_key(it.group or "") for it in rows}
+        bookings = [it for it in periods if it.booked and group_key(it.group) not in named]
+        own = [it for it in periods if it not in bookings]
+        for row in rows:
+            own = self._with_row(own, row)
         return around(own, bookings, self._now_ms) if bookings else own
+
+    def _with_row(self, periods: list[Ticket], row: PlateRow) -> list[Ticket]:
+        blocks = self.protected_blocks(periods, row)
+        own = beneath(periods, blocks)
+        own = written(own, self._ticket(row), self._keeps(own, row), self._now_ms)
+        return around(blocks, own, self._now_ms) if blocks else own
 
     def _ticket(self, row: PlateRow) -> Ticket:
         """The period of a row. An export does not say what has set its blocks."""

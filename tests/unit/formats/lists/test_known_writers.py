@@ -162,6 +162,12 @@ def test_a_booking_keeps_the_time_that_a_row_does_not_cover(desk):
     assert desk.days() == "...ss...."
 
 
+def test_a_booking_keeps_the_time_that_one_row_takes_from_another(desk):
+    desk.book(1, 9)
+    desk.load("plate,from,until,note\nKA314,,{7},old\nKA314,{2},{4},new", group="staff")
+    assert desk.days() == "ssshhhhh."
+
+
 def test_a_row_that_names_the_group_of_a_booking_edits_it(desk):
     desk.book(2, 4)
     desk.load("plate,note\nKA314,room 7", group="hotel")
