@@ -100,7 +100,7 @@ class ImportPlan:
     def _plan(self, replaced: str | None) -> None:
         self._replaced = replaced
         self.writes: list[PlannedPlate] = []
-        """The plates of the file, including the unchanged ones."""
+        """The plates of the file, including the unchanged ones, in the order of their requests."""
         self.dropped: dict[str, PlannedPlate] = {}
         """The other plates that lose periods."""
         self.left_out = [it for it in self._file.rows if not isinstance(it, PlateRow)]
@@ -112,6 +112,7 @@ class ImportPlan:
         if replaced:
             self._remove_missing()
         self._write_all()
+        self.writes.sort(key=self._takes_access)  # A holder's new plate comes before the old one.
         self._make_room()
 
     def rows_of(self, planned: PlannedPlate) -> list[SentRow]:
@@ -172,6 +173,10 @@ class ImportPlan:
             found = other_entries(before, after, lambda it: outside[holder_key(it)], now_ms)
             others |= dict.fromkeys(found)
         return [*dates, *others]
+
+    def _takes_access(self, planned: PlannedPlate) -> bool:
+        _, before, after, _ = planned
+        return before != after and losses(before, after, self._now_ms).access_ms > 0
 
     def _same_car(self, key: str) -> list[str]:
         return [it for it in self._keys_by_text[without_region(key)] if may_be_same_car(it, key)]

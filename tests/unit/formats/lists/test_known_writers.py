@@ -221,3 +221,14 @@ def test_nothing_is_removed_if_a_new_plate_does_not_fit(desk, monkeypatch):
     desk.load("OLD1", **STAFF)
     status, warnings = desk.load("NEW1\nNEW2", **STAFF)
     assert (status, "nothing_removed" in warnings, list(desk.listed())) == (1, True, ["OLD1"])
+
+
+@pytest.mark.parametrize("route", ["command", "office"])
+def test_the_row_that_ends_the_old_plate_follows_that_of_the_new_one(desk, route, monkeypatch):
+    monkeypatch.setattr(import_rows, "IMPORT_ROWS_MAX", 1)
+    desk.load("OLD1")
+    stop_at(desk, route, desk.job("plate,until\nOLD1,{0}\nNEW1,"), "list_rows", 2)
+    assert {plate: it["until"] for plate, it in desk.listed().items()} == {
+        "NEW1": None,
+        "OLD1": None,
+    }
