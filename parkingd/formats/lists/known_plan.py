@@ -110,8 +110,9 @@ class ImportPlan:
         self._has_failures = False
         """Whether the list cannot take a plate of the file, for another reason than a block."""
         if replaced:
-            self._remove_missing()
+            self._check_replacement()
         self._write_all()
+        self._remove_missing()
         self.writes.sort(key=self._takes_access)  # A holder's new plate comes before the old one.
         self._make_room()
 
@@ -194,7 +195,8 @@ class ImportPlan:
             if self._is_replaced(period) and period.end > self._now_ms
         }
 
-    def _remove_missing(self) -> None:
+    def _check_replacement(self) -> None:
+        """Replace nothing if the file seems incomplete. Raises UsageError."""
         if any(isinstance(it, BadRow) for it in self.left_out):
             self.warnings.append(NOTHING_REMOVED)
             self._replaced = None
@@ -210,12 +212,17 @@ class ImportPlan:
                 for it in self.left_out
             ]
             self._replaced = None
+
+    def _remove_missing(self) -> None:
+        written = {_key_of(it.plate) for it in self.writes}
         for key, before in self._listed.items():
             gone = list(filter(self._is_replaced, before))
             if key in self._rows or not gone:
                 continue
-            listed_keys = [it for it in self._same_car(key) if it in self._listed]
-            if len(listed_keys) > 1:  # Both would be removed.
+            unwritten = [
+                it for it in self._same_car(key) if it in self._listed and it not in written
+            ]
+            if len(unwritten) > 1:  # A node before version 0.8.0 would remove both.
                 self._warned_plates["kept, because listed with and without a region: "].append(key)
                 continue
             self.dropped[key] = PlannedPlate(key, before, [it for it in before if it not in gone])

@@ -232,3 +232,12 @@ def test_the_row_that_ends_the_old_plate_follows_that_of_the_new_one(desk, route
         "NEW1": None,
         "OLD1": None,
     }
+
+
+@pytest.mark.parametrize("route", ["command", "office"])
+def test_a_repeated_import_removes_the_old_spelling_of_a_plate(desk, route):
+    desk.load("plate,region\nKA314,", **STAFF)
+    job = desk.job("plate,region\nKA314,D", **STAFF)
+    stop_at(desk, route, job, "list_remove")
+    desk.node.send(route, job)
+    assert list(desk.listed()) == [f"KA314{REGION_MARK}D"]
