@@ -1,7 +1,7 @@
 """The removals of an import, and their place among its requests.
 
-Invariant: a removal comes after all rows, unless a row would not fit into the list without it. So
-an import that fails halfway leaves each holder with the old plate or the new one. The programs of
+Invariant: a removal comes after all rows, unless the list would not take a row without it. So an
+import that fails halfway leaves each holder with the old plate or the new one. The programs of
 earlier releases send all removals first, which gives the same list in the end.
 """
 
@@ -54,7 +54,8 @@ def removals(
         starts = {it.start for it in planned.after}
         surplus[key] = [it for it in stored if it.start not in starts]
         period_count += max(0, len(stored) - len(planned.before))
-        if len(stored) > PERIODS_MAX:
+        # A node does not store an expired row while a later period remains.
+        if len(stored) > PERIODS_MAX or len(surplus[key]) == len(stored):
             urgent.add(key)
     emptied = {it.plate for it in dropped if not it.after}
     result = Removals([], [])

@@ -241,3 +241,11 @@ def test_a_repeated_import_removes_the_old_spelling_of_a_plate(desk, route):
     stop_at(desk, route, job, "list_remove")
     desk.node.send(route, job)
     assert list(desk.listed()) == [f"KA314{REGION_MARK}D"]
+
+
+@pytest.mark.parametrize("route", ROUTES)
+def test_an_expired_row_stays_listed_when_the_later_periods_are_removed(desk, route):
+    desk.add(None, 2, group="staff")
+    desk.add(4, 6, group="staff")
+    desk.node.send(route, desk.job("plate,from,until\nKA314,,{0}", **STAFF))
+    assert desk.listed()[PLATE]["until"] == rfc3339(desk.ms(0))
