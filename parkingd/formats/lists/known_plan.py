@@ -28,6 +28,7 @@ from parkingd.carpark.operator.list_warnings import (
     side_effects,
 )
 from parkingd.carpark.operator.list_writes import DETAILED_MAX, LIST_FULL, PERIODS_FULL
+from parkingd.core.cars.bookings import yielded
 from parkingd.core.cars.tickets import Ticket, clipped, losses, uncovered
 from parkingd.core.events.terms import holder_key
 from parkingd.core.lot.groups import is_same_group
@@ -225,7 +226,8 @@ class ImportPlan:
             if len(unwritten) > 1:  # A node before version 0.8.0 would remove both.
                 self._warned_plates["kept, because listed with and without a region: "].append(key)
                 continue
-            self.dropped[key] = PlannedPlate(key, before, [it for it in before if it not in gone])
+            rest = yielded([it for it in before if it not in gone])
+            self.dropped[key] = PlannedPlate(key, before, [it for _, it in rest])
 
     def _write_all(self) -> None:
         for key, same in self._rows.items():

@@ -47,7 +47,7 @@ def removals(
     spellings = Counter(map(without_region, listed.keys() | by_key.keys()))
     added = [it for it in writes if not it.before]
     urgent = _making_room(dropped, added, len(listed) + len(added) - LISTED_MAX, now_ms)
-    surplus = {it.plate: [old for old in it.before if old not in it.after] for it in dropped}
+    surplus = {it.plate: _lacking(it) for it in dropped}
     period_count = sum(map(len, listed.values()))
     for key, planned in by_key.items():
         stored = _after_rows(planned, now_ms)
@@ -67,6 +67,12 @@ def removals(
         else:
             part += [Removal(key, max(it.start, now_ms), is_exact) for it in reversed(periods)]
     return result
+
+
+def _lacking(dropped: PlannedPlate) -> list[Ticket]:
+    """The periods that this plate loses. A booking that only begins later is not among them."""
+    kept = [it._replace(from_ms=None) for it in dropped.after]
+    return [it for it in dropped.before if it._replace(from_ms=None) not in kept]
 
 
 def _after_rows(planned: PlannedPlate, now_ms: int) -> list[Ticket]:

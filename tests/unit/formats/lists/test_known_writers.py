@@ -249,3 +249,14 @@ def test_an_expired_row_stays_listed_when_the_later_periods_are_removed(desk, ro
     desk.add(4, 6, group="staff")
     desk.node.send(route, desk.job("plate,from,until\nKA314,,{0}", **STAFF))
     assert desk.listed()[PLATE]["until"] == rfc3339(desk.ms(0))
+
+
+def test_the_dry_run_shows_a_booking_that_yields_to_an_uncut_block(desk):
+    desk.add(None, 7, access="deny")
+    desk.add(2, 4, group="staff")
+    desk.book(5, 9)
+    job = desk.job("MU907", **STAFF)
+    (change,) = (it for it in desk.node.preview(job)["changes"] if it["plate"] == PLATE)
+    desk.node.send("command", job)
+    assert desk.days() == "XXXXXXhh."
+    assert change["after"][1:] == desk.listed()[PLATE]["later"]
