@@ -308,14 +308,15 @@ class ImportPlan:
 
     def _make_room(self) -> None:
         """Keep the list within its limits. As in the node, expired entries are dropped, the
-        earliest first. Plates that still do not fit are left out."""
+        earliest first, and then the last key. Plates that still do not fit are left out."""
         removed_count = sum(1 for it in self.dropped.values() if not it.after)
         room = max(0, LISTED_MAX - len(self._listed) + removed_count)
         added = [it for it in self.writes if not it.before]
         surplus = added[room:]
         others = self._listed.keys() - self._rows.keys() - self.dropped.keys()
-        ends = sorted((self._listed[key][-1].end, key) for key in others)
-        self._evicted = [key for end, key in ends if end <= self._now_ms][: len(surplus)]
+        ends = {key: self._listed[key][-1].end for key in sorted(others, reverse=True)}
+        expired = [key for key, end in ends.items() if end <= self._now_ms]
+        self._evicted = sorted(expired, key=ends.__getitem__)[: len(surplus)]
         for key in self._evicted:
             self.dropped[key] = PlannedPlate(key, self._listed[key])
             self._warned_plates[EXPIRED_REMOVED].append(key)

@@ -260,3 +260,12 @@ def test_the_dry_run_shows_a_booking_that_yields_to_an_uncut_block(desk):
     desk.node.send("command", job)
     assert desk.days() == "XXXXXXhh."
     assert change["after"][1:] == desk.listed()[PLATE]["later"]
+
+
+def test_the_dry_run_names_the_expired_entry_that_gives_way(desk, monkeypatch):
+    limit_plates(monkeypatch, 2)
+    desk.load("plate,until\nOLD1,{0}\nOLD2,{0}")
+    preview = desk.node.preview(desk.job("NEW1"))
+    desk.load("NEW1")
+    (gone,) = {"OLD1", "OLD2"} - desk.listed().keys()
+    assert [it["plate"] for it in preview["changes"]] == [gone, "NEW1"]
