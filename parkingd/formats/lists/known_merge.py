@@ -50,8 +50,9 @@ class RowMerger:
             lacking = [it for it in later if it.start not in starts]
         # The first period supplies the fields that the file does not mention.
         periods = [*before[:1], *(it for it in before[1:] if it not in lacking)]
-        periods = self._with_rows(periods, rows)
-        after = [attributed(self._with_zone(it), before) for it in periods if it not in lacking]
+        periods = [it for it in self._with_rows(periods, rows) if it not in lacking]
+        periods = periods or self._with_rows([], rows)  # An expired row yields to a later period.
+        after = [attributed(self._with_zone(it), before) for it in periods]
         return [it for _, it in yielded(after)]
 
     def _with_rows(self, periods: list[Ticket], rows: list[PlateRow]) -> list[Ticket]:

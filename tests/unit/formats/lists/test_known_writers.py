@@ -269,3 +269,9 @@ def test_the_dry_run_names_the_expired_entry_that_gives_way(desk, monkeypatch):
     desk.load("NEW1")
     (gone,) = {"OLD1", "OLD2"} - desk.listed().keys()
     assert [it["plate"] for it in preview["changes"]] == [gone, "NEW1"]
+
+
+def test_an_expired_row_replaces_a_period_that_has_not_begun(desk):
+    desk.add(4, 6, group="staff")
+    status, _ = desk.load("plate,from,until\nKA314,,{0}", **STAFF)
+    assert (status, desk.listed()[PLATE]["until"]) == (0, rfc3339(desk.ms(0)))
