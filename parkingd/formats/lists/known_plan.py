@@ -321,9 +321,8 @@ class ImportPlan:
             self.dropped[key] = PlannedPlate(key, self._listed[key])
             self._warned_plates[EXPIRED_REMOVED].append(key)
         unfit = {it.plate: LIST_FULL for it in surplus[len(self._evicted) :]}
-        count = sum(map(len, self._listed.values())) + sum(
-            it.growth for it in self.dropped.values()
-        )
+        count = sum(map(len, self._listed.values()))
+        count += sum(it.growth for key, it in self.dropped.items() if key not in self._evicted)
         for planned in (it for it in self.writes if it.plate not in unfit):
             if count >= ALL_PERIODS_MAX and len(planned.after) > max(1, len(planned.before)):
                 unfit[planned.plate] = PERIODS_FULL

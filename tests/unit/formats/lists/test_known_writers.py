@@ -275,3 +275,13 @@ def test_an_expired_row_replaces_a_period_that_has_not_begun(desk):
     desk.add(4, 6, group="staff")
     status, _ = desk.load("plate,from,until\nKA314,,{0}", **STAFF)
     assert (status, desk.listed()[PLATE]["until"]) == (0, rfc3339(desk.ms(0)))
+
+
+def test_the_dry_run_does_not_count_on_periods_that_the_node_drops_later(desk, monkeypatch):
+    limit_plates(monkeypatch, 2)
+    for module in (list_writes, known_plan, known_removals):
+        monkeypatch.setattr(module, "ALL_PERIODS_MAX", 2)
+    desk.load("plate,until\nOLD1,{0}\nKA314,")
+    job = desk.job("plate,from,note\nKA314,{1},bay 2\nNEW1,,")
+    _, dry_run = desk.node.command(job, "--dry-run")
+    assert desk.node.send("command", job) == (1, dry_run["failed"])
