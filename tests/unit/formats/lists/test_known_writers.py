@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.carpark.operator import list_writes
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.lists import import_rows, known_plan, known_removals
-from parkingd.carpark.operator import list_writes
 from tests.sim.models.list_imports import ROUTES, Failing, Import, Importer
+from tests.sim.models.writers import KINDS, play
 from tests.support.ruled_lots import lot_with
 from tests.support.tickets import PLATE, Diary
 
@@ -53,6 +54,12 @@ def desk(tmp_path):
 def limit_plates(monkeypatch, count):
     for module in (list_writes, known_plan, known_removals):
         monkeypatch.setattr(module, "LISTED_MAX", count)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("seed", range(2))
+def test_random_writers_keep_to_their_own_entries(kind, seed, tmp_path):
+    play(kind, seed, tmp_path)
 
 
 # --- blocks ------------------------------------------------------------------------------
