@@ -65,7 +65,9 @@ def removals(
         if key in emptied:
             part.append(Removal(key, None, is_exact))
         else:
-            part += [Removal(key, max(it.start, now_ms), is_exact) for it in reversed(periods)]
+            # A period that regains its end when the next one goes would hide a booking.
+            ordered = sorted(periods, key=lambda it: (not it.booked, it.start))
+            part += [Removal(key, max(it.start, now_ms), is_exact) for it in ordered]
     return result
 
 

@@ -175,6 +175,14 @@ def test_a_booking_keeps_the_time_that_one_row_takes_from_another(desk):
     assert desk.days() == "ssshhhhh."
 
 
+def test_a_booking_stays_when_two_overlapping_tickets_are_removed(desk):
+    desk.add(None, 9, group="staff")
+    desk.add(2, 4, group="staff", reason="bay 2")
+    desk.book(5, 7)
+    desk.load("MU907", **STAFF)
+    assert desk.days() == "....hh..."
+
+
 def test_a_row_that_names_the_group_of_a_booking_edits_it(desk):
     desk.book(2, 4)
     desk.load("plate,note\nKA314,room 7", group="hotel")
