@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from itertools import product
 
+from parkingd.carpark.operator.list_writes import LIST_FULL, PERIODS_FULL
 from parkingd.formats.documents.document_values import period_item
 from tests.sim.models.list_files import SPELLINGS
 from tests.sim.models.list_imports import Failing
@@ -45,13 +46,18 @@ class CheckedImport:
             return
         self._check_blocks_stay()
         has_past_periods = len(self.entries) > sum(map(len, self.stored.values()))
-        if self.is_crowded and has_past_periods and "too many periods" in str(failed):
+        if self.is_crowded and has_past_periods and any(map(_lacks_room, failed)):
             return  # They count towards the node's limit, but `list` does not show them.
         expected = (self.status, self.dry_run["failed"]) if route == "command" else (None, [])
         assert (status, failed) == expected, "the dry run has not predicted the result"
         self._check_prediction()
         self._check_bookings_stay()
         self._check_nothing_is_inherited()
+        has_both_spellings = all(map(self.file.rows_of, SPELLINGS))
+        if self.is_crowded and (
+            has_both_spellings or any(map(_lacks_room, self.dry_run["failed"]))
+        ):
+            return  # A second import may take a row that the first has left out, and needs room.
         unsettled, after = self.file.unsettled(days.today, days.stored()), days.cells()
         check_changes_nothing(days, route, self.job, unsettled)
         if start:
@@ -149,6 +155,10 @@ class CheckedImport:
             is_shortened = any(_open_days(self.before[it]) - _open_days(after[it]) for it in new)
             if old.isdisjoint(early) and not is_shortened:
                 assert any(day in _open_days(between[it]) for it in old | new), (holder, day)
+
+
+def _lacks_room(failure):
+    return failure["reason"] in (LIST_FULL, PERIODS_FULL)
 
 
 def _open_days(cells):
