@@ -51,9 +51,9 @@ def desk(tmp_path):
     return Desk(tmp_path)
 
 
-def limit_plates(monkeypatch, count):
+def set_limit(monkeypatch, name, count):
     for module in (list_writes, known_plan, known_removals):
-        monkeypatch.setattr(module, "LISTED_MAX", count)
+        monkeypatch.setattr(module, name, count)
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -115,6 +115,17 @@ def test_a_row_applies_in_the_time_that_a_block_leaves(desk):
     desk.add(3, 5, access="deny", group="banned")
     desk.load("plate,from,until,status\nKA314,{2},{8},confirmed", group="hotel", **HOTEL)
     assert desk.days() == ".hXXhhh.."
+
+
+@pytest.mark.parametrize(
+    ("end", "later_group", "days"), [(3, "guests", "ssXXggg.."), (2, "staff", "s.XXsss..")]
+)
+def test_two_tickets_beside_a_block_stay_two(desk, end, later_group, days):
+    desk.add(None, end, group="staff")
+    desk.add(3, 5, access="deny")
+    desk.add(5, 8, group=later_group)
+    desk.load("plate,note,status\nKA314,bay 2,paid", **PAYMENTS)
+    assert desk.days() == days
 
 
 def test_an_explicit_allow_lifts_any_block(desk):
@@ -221,7 +232,7 @@ def test_the_old_plate_is_removed_after_the_new_one_is_listed(desk, route):
 
 
 def test_a_full_list_first_loses_a_plate_whose_holder_gets_no_new_one(desk, monkeypatch):
-    limit_plates(monkeypatch, 3)
+    set_limit(monkeypatch, "LISTED_MAX", 3)
     desk.load("plate,holder\nOLD1,Flat 1\nOLD2,Flat 2\nOLD3,Flat 3", **STAFF)
     job = desk.job("plate,holder\nNEW1,Flat 1\nOLD3,Flat 3", **STAFF)
     preview = desk.node.preview(job)
@@ -231,8 +242,25 @@ def test_a_full_list_first_loses_a_plate_whose_holder_gets_no_new_one(desk, monk
     assert list(desk.listed()) == ["NEW1", "OLD3"]
 
 
+@pytest.mark.parametrize("limit", ["PERIODS_MAX", "ALL_PERIODS_MAX"])
+def test_a_period_is_removed_first_if_the_new_one_needs_its_place(desk, monkeypatch, limit):
+    desk.add(None, 2, group="staff")
+    desk.add(4, 6, group="staff")
+    set_limit(monkeypatch, limit, 2)
+    status, _ = desk.load("plate,from,until\nKA314,,{2}\nKA314,{7},{8}", **STAFF)
+    assert (status, desk.days()) == (0, "s.....s..")
+
+
+def test_a_booking_is_removed_before_an_uncut_block_moves_its_start(desk):
+    desk.add(None, 6, access="deny")
+    desk.add(2, 4, group="staff")
+    desk.book(5, 8, "staff")
+    desk.load("MU907", **STAFF)
+    assert desk.days() == "XXXXX...."
+
+
 def test_nothing_is_removed_if_a_new_plate_does_not_fit(desk, monkeypatch):
-    limit_plates(monkeypatch, 1)
+    set_limit(monkeypatch, "LISTED_MAX", 1)
     desk.load("OLD1", **STAFF)
     status, warnings = desk.load("NEW1\nNEW2", **STAFF)
     assert (status, "nothing_removed" in warnings, list(desk.listed())) == (1, True, ["OLD1"])
@@ -278,7 +306,7 @@ def test_the_dry_run_shows_a_booking_that_yields_to_an_uncut_block(desk):
 
 
 def test_the_dry_run_names_the_expired_entry_that_gives_way(desk, monkeypatch):
-    limit_plates(monkeypatch, 2)
+    set_limit(monkeypatch, "LISTED_MAX", 2)
     desk.load("plate,until\nOLD1,{0}\nOLD2,{0}")
     preview = desk.node.preview(desk.job("NEW1"))
     desk.load("NEW1")
@@ -293,9 +321,8 @@ def test_an_expired_row_replaces_a_period_that_has_not_begun(desk):
 
 
 def test_the_dry_run_does_not_count_on_periods_that_the_node_drops_later(desk, monkeypatch):
-    limit_plates(monkeypatch, 2)
-    for module in (list_writes, known_plan, known_removals):
-        monkeypatch.setattr(module, "ALL_PERIODS_MAX", 2)
+    set_limit(monkeypatch, "LISTED_MAX", 2)
+    set_limit(monkeypatch, "ALL_PERIODS_MAX", 2)
     desk.load("plate,until\nOLD1,{0}\nKA314,")
     job = desk.job("plate,from,note\nKA314,{1},bay 2\nNEW1,,")
     _, dry_run = desk.node.command(job, "--dry-run")
