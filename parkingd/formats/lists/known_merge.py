@@ -13,7 +13,15 @@ from functools import cache, partial
 
 from parkingd.core.cars.blocks import around, beneath, protected
 from parkingd.core.cars.bookings import yielded
-from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, Ticket, attributed, effective, written
+from parkingd.core.cars.tickets import (
+    BY_WORD,
+    EXPLICIT,
+    Ticket,
+    attributed,
+    effective,
+    governing,
+    written,
+)
 from parkingd.core.events.terms import group_key
 from parkingd.core.time.zones import zone_name
 from parkingd.formats.lists.known_list import KnownList, PlateRow
@@ -66,8 +74,24 @@ class RowMerger:
     def _with_row(self, periods: list[Ticket], row: PlateRow) -> list[Ticket]:
         blocks = self.protected_blocks(periods, row)
         own = beneath(periods, blocks)
-        own = written(own, self._ticket(row), self._keeps(own, row), self._now_ms)
+        ticket, keeps = self._ticket(row), self._keeps(own, row)
+        if row.is_denied is False and "from_ms" in keeps and "until_ms" not in keeps:
+            own = self._lifted_before_end(own, ticket, keeps)
+        own = written(own, ticket, keeps, self._now_ms)
         return around(blocks, own, self._now_ms) if blocks else own
+
+    def _lifted_before_end(
+        self, periods: list[Ticket], ticket: Ticket, keeps: tuple[str, ...]
+    ) -> list[Ticket]:
+        """A row that has only an end changes the period at that end. If it allows the plate, the
+        blocks before that period become tickets, as they would by a row without dates."""
+        count = governing(periods, ticket.end - 1)
+        return [
+            written([it], ticket, (*keeps, "until_ms"), self._now_ms)[0]
+            if it.is_denied and it.end > self._now_ms and index < count
+            else it
+            for index, it in enumerate(periods)
+        ]
 
     def _ticket(self, row: PlateRow) -> Ticket:
         """The period of a row. An export does not say what has set its blocks."""

@@ -128,6 +128,24 @@ def test_two_tickets_beside_a_block_stay_two(desk, end, later_group, days):
     assert desk.days() == days
 
 
+@pytest.mark.parametrize(
+    ("word", "end", "days"),
+    [("allow", 8, "sssssss.."), ("allow", 2, "s.XXss..."), ("paid", 8, "ssXXsss..")],
+)
+def test_a_row_with_only_an_end_lifts_a_block_before_that_end(desk, word, end, days):
+    desk.add(None, 7, group="staff")
+    desk.add(3, 5, access="deny", keep_rest=True)
+    desk.load(f"plate,until,status\nKA314,{{{end}}},{word}", group="staff", **PAYMENTS)
+    assert desk.days() == days
+
+
+def test_a_flags_word_lifts_its_block_although_a_later_ticket_was_sold(desk):
+    desk.load("plate,until,status\nKA314,{3},overdue", group="staff", **PAYMENTS)
+    desk.add(4, 6, group="staff")
+    desk.load("plate,until,status\nKA314,{8},paid", group="staff", **PAYMENTS)
+    assert desk.days() == "ss.ssss.."
+
+
 def test_an_explicit_allow_lifts_any_block(desk):
     desk.add(None, None, access="deny", group="banned")
     desk.say("allow", group="staff", **PAYMENTS)
