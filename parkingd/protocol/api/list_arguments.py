@@ -32,7 +32,7 @@ from parkingd.protocol.api.arguments import (
 )
 from parkingd.protocol.api.conditions import COUNTED, FLAGS
 from parkingd.protocol.values.frozen import frozen
-from parkingd.protocol.values.limits import IMPORT_ROWS_MAX, TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 CONDITIONS_MAX: Final = 16
 CONDITION_VALUE_MAX: Final = 2**31 - 1
@@ -171,7 +171,7 @@ class ImportRow(NamedTuple):
 def _list_row(row: object) -> ListRow:
     match row:
         case [line, plate, bool(is_denied), until_ms, group, str(reason), *terms] if (
-            len(reason) <= TEXT_LENGTH_MAX and len(terms) in _OPTIONAL_FIELD_COUNTS
+            len(terms) in _OPTIONAL_FIELD_COUNTS
         ):
             keeps, source = [], ""
             if len(terms) > len(TERM_ARGUMENTS) + 1:
@@ -185,7 +185,7 @@ def _list_row(row: object) -> ListRow:
                 is_denied,
                 None if until_ms is None else WALL_MS.check(until_ms, "list_rows: until_ms"),
                 GROUP.check(group, "list_rows: group"),
-                reason.strip(),
+                REASON.check(reason, "list_rows: reason"),
                 checked._replace(block_source=source) if source and is_denied else checked,
                 tuple([_FIELD.check(it, "list_rows: keeps") for it in keeps]),
             )

@@ -345,3 +345,21 @@ def test_the_dry_run_does_not_count_on_periods_that_the_node_drops_later(desk, m
     job = desk.job("plate,from,note\nKA314,{1},bay 2\nNEW1,,")
     _, dry_run = desk.node.command(job, "--dry-run")
     assert desk.node.send("command", job) == (1, dry_run["failed"])
+
+
+@pytest.mark.parametrize("mode", [(), ("--dry-run",)])
+@pytest.mark.parametrize(
+    ("cell", "flags", "error"),
+    [
+        ("P\x011", (), "line 3: permit is not a name"),
+        ("P2", ("--reason", "x" * 300), "line 2: reason is not a string of at most"),
+    ],
+)
+def test_a_value_that_the_node_would_refuse_stops_the_import_before_any_change(
+    desk, tmp_path, cell, flags, error, mode
+):
+    desk.add(None, None, group="staff")
+    (file := tmp_path / "staff.csv").write_text(f"plate,permit\nNEW1,P1\nNEW2,{cell}\n")
+    words = "list", "import", file, "--group", "staff", "--replace", *flags, *mode
+    status, _, err = desk.node.run(*words)
+    assert (status, error in err, list(desk.listed())) == (2, True, [PLATE])
