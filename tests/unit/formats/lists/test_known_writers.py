@@ -146,6 +146,21 @@ def test_a_flags_word_lifts_its_block_although_a_later_ticket_was_sold(desk):
     assert desk.days() == "ss.ssss.."
 
 
+def test_a_flags_word_does_not_override_a_block_of_the_plate_without_its_region(desk):
+    _, warnings = desk.load("plate,region,status\nKA314,D,paid\nKA314,,stolen", **PAYMENTS)
+    assert (list(desk.listed()), "blocks_stay" in warnings) == ([PLATE], True)
+    other = f"{PLATE}{REGION_MARK}D"
+    desk.node.http("list_add", plate=other, access="deny", until=rfc3339(desk.ms(3)))
+    desk.load("plate,region,status\nKA314,D,paid", **PAYMENTS)
+    assert desk.listed()[other]["later"] == []
+
+
+def test_a_flags_word_blocks_a_plate_whose_other_spelling_is_blocked_for_some_days(desk):
+    desk.add(None, 3, access="deny")
+    desk.load("plate,region,status\nKA314,D,overdue", **PAYMENTS)
+    assert desk.listed()[f"{PLATE}{REGION_MARK}D"]["block_source"] == "word"
+
+
 def test_an_explicit_allow_lifts_any_block(desk):
     desk.add(None, None, access="deny", group="banned")
     desk.say("allow", group="staff", **PAYMENTS)
@@ -174,6 +189,18 @@ def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
     assert warnings["ignored_stay_valid"].endswith("--replace would remove them: KA314 (line 2)")
     _, warnings = desk.load(text.format("cancelled"), group="hotel", replace=True, **HOTEL)
     assert ("ignored_stay_valid" in warnings, desk.days()) == (False, ".........")
+
+
+@pytest.mark.parametrize(
+    ("access", "more", "is_named"),
+    [("allow", "", True), ("deny", "", False), ("allow", "\nKA314,confirmed", False)],
+)
+def test_an_ignored_row_is_named_only_for_a_ticket_that_no_other_row_gives(
+    desk, access, more, is_named
+):
+    desk.add(None, None, group="staff", access=access)
+    _, warnings = desk.load(f"plate,status\nKA314,cancelled{more}", **HOTEL)
+    assert ("ignored_stay_valid" in warnings) == is_named
 
 
 def test_an_ignored_row_says_nothing_about_a_ticket_of_another_group(desk):
@@ -275,6 +302,18 @@ def test_a_booking_is_removed_before_an_uncut_block_moves_its_start(desk):
     desk.book(5, 8, "staff")
     desk.load("MU907", **STAFF)
     assert desk.days() == "XXXXX...."
+
+
+def test_a_row_that_does_not_fit_says_nothing_of_removals_without_replace(desk, monkeypatch):
+    set_limit(monkeypatch, "LISTED_MAX", 1)
+    assert desk.load("NEW1\nNEW2") == (1, {})
+
+
+def test_a_spelling_that_is_not_listed_keeps_no_other_on_the_list(desk):
+    desk.node.http("list_add", plate=f"{PLATE}{REGION_MARK}D", group="staff")
+    desk.node.http("list_add", plate=f"{PLATE}{REGION_MARK}F", access="deny")
+    desk.load("NEW1\nKA314", **STAFF)
+    assert list(desk.listed()) == [f"{PLATE}{REGION_MARK}F", "NEW1"]
 
 
 def test_nothing_is_removed_if_a_new_plate_does_not_fit(desk, monkeypatch):
