@@ -60,7 +60,7 @@ def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
 
 
 @pytest.mark.slow
-def test_long_questions_and_warnings_are_not_cut(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_long_table_of_columns_is_not_cut_in_a_refusal_or_an_import(cluster: Cluster, tmp_path: Path) -> None:
     gary, file = cluster.start("gary"), tmp_path / "report.csv"
     names = [f"Answer to question {it} of the form {'that guests fill in ' * 5}" for it in "ABCD"]
     file.write_text(f"Auto,{','.join(names)}\n7ABC123,yes,no,yes,no\n")
@@ -68,5 +68,5 @@ def test_long_questions_and_warnings_are_not_cut(cluster: Cluster, tmp_path: Pat
         answer = ctl_plain(
             "list", "import", str(file), *flags, "--control", f"ipc://{gary.control}"
         )
-        advice = [it for it in answer.err.splitlines() if "if yes blocks a car" in it]
-        assert (answer.status, len(advice), " ... " in answer.err) == (status, 4, False)
+        shown = [it for it in names if f"{it.strip()}, not used: " in answer.err]
+        assert (answer.status, shown, " ... " in answer.err) == (status, names, False)
