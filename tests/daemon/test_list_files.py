@@ -60,7 +60,9 @@ def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
 
 
 @pytest.mark.slow
-def test_a_long_table_of_columns_is_not_cut_in_a_refusal_or_an_import(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_long_table_of_columns_is_not_cut_in_a_refusal_or_an_import(
+    cluster: Cluster, tmp_path: Path
+) -> None:
     gary, file = cluster.start("gary"), tmp_path / "report.csv"
     names = [f"Answer to question {it} of the form {'that guests fill in ' * 5}" for it in "ABCD"]
     file.write_text(f"Auto,{','.join(names)}\n7ABC123,yes,no,yes,no\n")
