@@ -107,7 +107,7 @@ def _lost_refusals(keeper, release, tree):
         }
         for obstacle, meaning in _COLUMN_OF_OBSTACLE.items():
             if obstacle in obstacles and layout.has(meaning):
-                is_named = _shows(new.messages, layout.label(meaning), r"[\w ]+")
+                is_named = _shows(new.messages, layout.label(meaning), r"[\w ]+: ")
                 cause = f"{obstacle} car admitted {'with' if is_named else 'without'} notice"
                 cause += f"; formerly refused: {_gist(old.messages)}"
                 yield Finding(cause, number, is_failure=not is_named)
@@ -122,9 +122,10 @@ def _lost_blocks(keeper, tree):
                 yield Finding(f"a car is admitted, although {BLOCKED_BY_HAND}", number)
 
 
-def _shows(messages, column, meaning):
-    """Whether the table has values of the column with this name or number, and this meaning."""
-    return re.search(rf"(?m)^    (column )?{re.escape(column)}, {meaning}: ", messages) is not None
+def _shows(messages, column, rest):
+    """Whether the table has a line for the column with this name or number, which goes on as the
+    pattern ``rest``. A line has no values if the file lets no car in."""
+    return re.search(rf"(?m)^    (column )?{re.escape(column)}, {rest}", messages) is not None
 
 
 def _gist(messages):
