@@ -1,4 +1,4 @@
-"""Who may lift a block.
+"""Decides which blocks a row of an imported file may lift.
 
 Each block stores its *source*. A *flag's word* is a cell of an imported file whose meaning comes
 from ``--word`` or ``--column blocked=``. Every other block is *explicit*: that of a person, a

@@ -161,6 +161,43 @@ def test_a_flags_word_blocks_a_plate_whose_other_spelling_is_blocked_for_some_da
     assert desk.listed()[f"{PLATE}{REGION_MARK}D"]["block_source"] == "word"
 
 
+@pytest.mark.parametrize(("word", "end", "days"), [("", 8, "ssXXsss.."), ("allow", 5, "ssssss...")])
+def test_a_row_with_only_an_end_lifts_a_block_only_if_it_allows_the_plate(desk, word, end, days):
+    desk.add(None, 7, group="staff")
+    desk.add(3, 5, access="deny", keep_rest=True)
+    status, _ = desk.load(f"plate,until,status\nKA314,{{{end}}},{word}", group="staff")
+    assert (status, desk.days()) == (0, days)
+
+
+def test_a_row_with_only_an_end_leaves_an_earlier_ticket_its_group(desk):
+    desk.add(None, 3, group="guests")
+    desk.add(4, 6, group="staff")
+    desk.load("plate,until,status\nKA314,{8},allow", group="staff")
+    assert desk.days() == "gg.ssss.."
+
+
+def test_a_row_with_a_start_lifts_no_block_before_that_start(desk):
+    desk.add(None, 3, access="deny")
+    desk.add(4, 6, group="staff")
+    desk.load("plate,from,until,status\nKA314,{4},{8},allow", group="staff")
+    assert desk.days() == "XX.ssss.."
+
+
+def test_a_flags_word_shortens_the_whole_ticket_that_a_block_interrupts(desk):
+    desk.add(None, 8, group="staff")
+    desk.add(3, 5, access="deny", keep_rest=True)
+    desk.load("plate,until,status\nKA314,{2},paid", **PAYMENTS)
+    assert desk.days() == "s.XX....."
+
+
+def test_a_flags_word_without_a_group_lifts_no_block_of_a_person(desk):
+    desk.add(None, 8, group="staff")
+    desk.add(3, 5, access="deny", keep_rest=True)
+    desk.say("overdue", **PAYMENTS)
+    desk.load("plate,until,status\nKA314,{8},paid", **PAYMENTS)
+    assert desk.days() == "ssXXsss.."
+
+
 def test_an_explicit_allow_lifts_any_block(desk):
     desk.add(None, None, access="deny", group="banned")
     desk.say("allow", group="staff", **PAYMENTS)
@@ -302,6 +339,14 @@ def test_a_booking_is_removed_before_an_uncut_block_moves_its_start(desk):
     desk.book(5, 8, "staff")
     desk.load("MU907", **STAFF)
     assert desk.days() == "XXXXX...."
+
+
+def test_a_full_list_first_loses_an_expired_plate(desk, monkeypatch):
+    set_limit(monkeypatch, "LISTED_MAX", 2)
+    desk.load("plate,until\nAAA1,\nOLD1,{0}", group="staff")
+    preview = desk.node.preview(desk.job("NEW1", **STAFF))
+    plates = [it["plate"] for it in preview["removals"]]
+    assert (plates, preview["early_removals"]) == (["OLD1", "AAA1"], 1)
 
 
 def test_a_row_that_does_not_fit_says_nothing_of_removals_without_replace(desk, monkeypatch):
