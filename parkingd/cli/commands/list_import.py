@@ -58,10 +58,13 @@ def import_list(session: Session, flags: PlateRow, flag_warnings: list[str]) -> 
             refusal = Trouble(ErrorCode.USAGE, str(error), refusal_hint(error))
             report(session.err, session.wants_json, refusal, is_whole=True)
             return exit_status(refusal.code)
-    present = session.call_batch("list", {})
+    daemon = session.call_batch("version", {})
+    present = daemon if isinstance(daemon, Trouble) else session.call_batch("list", {})
+    is_old = not isinstance(daemon, Trouble) and bool(_BEFORE_0_8.match(daemon["version"]))
     trouble = present if isinstance(present, Trouble) else None
     entries = [] if isinstance(present, Trouble) else present["items"]
-    plan = ImportPlan(known, entries, now_ms, given.group if given.replace else None)
+    replaced = given.group if given.replace else None
+    plan = ImportPlan(known, entries, now_ms, replaced, stores_sources=not is_old)
     warnings = [it for it in flag_warnings if it not in plan.warnings] + plan.warnings
     summary = {} if trouble else plan.summary()
     if trouble is not None and given.dry_run:
@@ -80,7 +83,7 @@ def import_list(session: Session, flags: PlateRow, flag_warnings: list[str]) -> 
     if given.dry_run:
         tally.readable = sum(len(it.lines) for it in plan.writes)
     elif trouble is None:
-        trouble = _apply(session, plan, tally)
+        trouble = _apply(session, plan, tally, is_old_node=is_old)
     body = tally.body()
     if session.wants_json:
         body |= summary
@@ -93,14 +96,12 @@ def import_list(session: Session, flags: PlateRow, flag_warnings: list[str]) -> 
     return summarise(session, tally, body, trouble, phrases)
 
 
-def _apply(session: Session, plan: ImportPlan, tally: Tally) -> Trouble | None:
+def _apply(
+    session: Session, plan: ImportPlan, tally: Tally, *, is_old_node: bool
+) -> Trouble | None:
     """Send the requests of the plan. Returns the error that stopped the import, if any."""
-    daemon = session.call_batch("version", {})
-    if isinstance(daemon, Trouble):
-        return daemon
     writes, (early, late) = plan.writes, plan.removals
-    if _BEFORE_0_8.match(daemon["version"]):
-        writes = [it._replace(after=[period.visible for period in it.after]) for it in writes]
+    if is_old_node:
         early = [it._replace(is_exact=False) for it in early + [it for it in late if it.is_exact]]
         late = [it for it in late if not it.is_exact]
     plates = ((it, plan.rows_of(it)) for it in writes)

@@ -68,9 +68,17 @@ class ImportPlan:
     """The effect of one file on the list."""
 
     def __init__(
-        self, file: KnownList, entries: Iterable[Document], now_ms: int, replaced: str | None = None
+        self,
+        file: KnownList,
+        entries: Iterable[Document],
+        now_ms: int,
+        replaced: str | None = None,
+        *,
+        stores_sources: bool = True,
     ) -> None:
-        """``replaced``: the group that becomes equal to the file. Raises UsageError."""
+        """``replaced``: the group that becomes equal to the file. ``stores_sources``: whether the
+        node knows the source of a block. Raises UsageError."""
+        self._stores_sources = stores_sources
         self._file = file
         self._now_ms = now_ms
         self._listed = {it["plate"]: periods_of(it) for it in entries}
@@ -246,6 +254,8 @@ class ImportPlan:
         now_ms = self._now_ms
         before = self._listed.get(key, [])
         after = self._merger.merged(before, rows, self._is_replaced)
+        if not self._stores_sources:
+            after = [it._replace(block_source="") for it in after]
         write = PlateWrite(key, before, after, [it.ticket for it in rows], merges=True)
         if meaning_of(after) == meaning_of(before):
             after = before

@@ -45,6 +45,13 @@ def test_the_previous_release_keeps_the_sources_and_stores_none(cluster, previou
     assert list(blocks(third)) == ["BAN300"]
 
 
+def test_an_import_promises_no_source_at_the_previous_release(cluster, previous, tmp_path):
+    old, file = cluster.start("gary", command=previous.daemon), tmp_path / "bans.csv"
+    (added,) = importing(old, file, "BAN300\n", "--deny")["changes"]
+    assert "block_source" not in added["after"][0]
+    assert importing(old, file, "BAN300\n", "--deny")["changes"] == []
+
+
 def test_a_plate_gets_its_region_at_a_node_of_either_version(cluster, previous, tmp_path):
     file, flags = tmp_path / "staff.csv", ("--group", "staff", "--replace")
     old = cluster.start("gary", command=previous.daemon)
