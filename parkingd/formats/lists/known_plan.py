@@ -117,7 +117,7 @@ class ImportPlan:
         self._warned_plates: defaultdict[str, list[str]] = defaultdict(list)
         """The plates that each warning names, by the text that comes before them."""
         self._has_failures = False
-        """Whether the list cannot take a plate of the file, for another reason than a block."""
+        """Whether the list cannot take an unexpired ticket, for another reason than a block."""
         if replaced:
             self._check_replacement()
         self._write_all()
@@ -244,11 +244,12 @@ class ImportPlan:
             try:
                 self._write(key, rows)
             except (ValueError, UsageError) as error:
-                self._fail([it.line for it in rows], str(error))
+                self._fail(key, [it.line for it in rows], str(error))
 
-    def _fail(self, lines: Sequence[int], reason: str) -> None:
+    def _fail(self, key: str, lines: Sequence[int], reason: str) -> None:
         self.left_out += [BadRow(line, reason) for line in lines]
-        self._has_failures = True
+        tickets = (it.ticket for it in self._rows[key])
+        self._has_failures |= any(not it.is_denied and it.end > self._now_ms for it in tickets)
 
     def _write(self, key: str, rows: list[PlateRow]) -> None:
         now_ms = self._now_ms
@@ -339,7 +340,7 @@ class ImportPlan:
             else:
                 count += planned.growth
         for planned in (it for it in self.writes if it.plate in unfit):
-            self._fail(planned.lines, unfit[planned.plate])
+            self._fail(_key_of(planned.plate), planned.lines, unfit[planned.plate])
         self.writes = [it for it in self.writes if it.plate not in unfit]
 
 

@@ -349,6 +349,14 @@ def test_a_full_list_first_loses_an_expired_plate(desk, monkeypatch):
     assert (plates, preview["early_removals"]) == (["OLD1", "AAA1"], 1)
 
 
+@pytest.mark.parametrize(("end", "is_removed"), [(0, True), (3, False)])
+def test_a_failed_row_stops_the_removals_only_if_it_would_let_its_car_in(desk, end, is_removed):
+    desk.add(4, 6, group="staff")
+    desk.load("OLD1", group="staff")
+    status, _ = desk.load(f"plate,until\nKA314,{{{end}}}\nNEW1,", **STAFF)
+    assert (status, "OLD1" not in desk.listed()) == (1, is_removed)
+
+
 def test_a_row_that_does_not_fit_says_nothing_of_removals_without_replace(desk, monkeypatch):
     set_limit(monkeypatch, "LISTED_MAX", 1)
     assert desk.load("NEW1\nNEW2") == (1, {})
