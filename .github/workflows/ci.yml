@@ -23,8 +23,9 @@ jobs:
     container:
       image: debian:12
       # The tests create network namespaces and mount file systems. They also leave orphans, which
-      # would stay as zombies without an init process.
-      options: --privileged --init
+      # would stay as zombies without an init process. The container's root is an overlay, which
+      # has no inode generations, so the temporary folder is a volume: some tests would skip.
+      options: --privileged --init --volume /tmp
       env:
         LANG: C.UTF-8
     steps:
