@@ -31,6 +31,7 @@ from tests import ROOT
 from tests.support.inbox import received
 from tests.support.markdown import blocks, blocks_under
 from tests.support.polling import until
+from tests.support.reader_shell import as_typed
 from tests.support.samples import is_in
 from tests.system.deploy.booted import START_S, Machine, booted, build
 from tests.system.deploy.engine import BUILD_S, Engine, download
@@ -86,7 +87,7 @@ class Terminal:
         self.machine = machine
 
     def attempt(self, lines: str, stdin: str = "") -> tuple[int, str]:
-        script = f"exec 2>&1; cd ~/parkingd; PATH=$PWD/.venv/bin:$PATH; set -e\n{lines}"
+        script = f"exec 2>&1; cd ~/parkingd; PATH=$PWD/.venv/bin:$PATH\n{as_typed(lines)}"
         words = ("exec", "--interactive", "--user=tech", self.machine.name, "bash", "-c", script)
         ended = self._engine.attempt(*words, stdin=stdin, timeout_s=BUILD_S)
         print(f"$ {lines}\n{ended.stdout[-3_000:]}")
@@ -386,6 +387,7 @@ def test_an_upgrade_keeps_the_cars_and_one_that_fails_goes_back(site: Site) -> N
 def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traffic(
     site: Site, engine: Engine, tmp_path: Path
 ) -> None:
+    (back_up,) = blocks_under(UPGRADING, "1. Back up each machine")
     (upgrade,) = blocks_under(UPGRADING, "2. Upgrade each machine")
     (check,) = blocks_under(UPGRADING, "3. Check each machine")
     one, two = both = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
@@ -417,6 +419,8 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
             lambda: one.ask("status")["root"] == two.ask("status")["root"], "one checksum", START_S
         )
 
+    for it in both:
+        it.type(back_up)
     with traffic(site, token, passed):
         assert f"over {PREVIOUS}" in one.type(upgrade)
         one.type("sudo parkingd-ctl set time-zone Europe/Berlin")
@@ -598,7 +602,7 @@ def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(
     site: Site, clone: str
 ) -> None:
     one, by_hand = site.machine(), blocks(ROOT / "docs/operate/service.md", "sh")[-1]
-    one.type(f"cd ~/{clone}; sudo --preserve-env sh -e", stdin=by_hand)
+    one.type(f"cd ~/{clone}; sudo --preserve-env sh", stdin=by_hand)
     one.type("sudo parkingd-ctl wait --for ready --timeout 30; sudo parkingd-ctl track ABC123 1")
     one.type("parkingd install --office 0.0.0.0:9746")
     assert one.machine.shown("DynamicUser") == "no"

@@ -12,6 +12,7 @@ import subprocess
 from parkingd.cli.demo.local_cluster import LocalCluster
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S
+from tests.support.reader_shell import as_typed
 
 PAGE = (ROOT / "docs/start/lane.md").read_text(encoding="utf-8")
 PORTS = ("8081", "9745", "9746")
@@ -30,7 +31,7 @@ def typed(blocks: list[str]) -> list[str]:
     script = with_free_ports(f"echo '{NEXT_BLOCK}'\n".join(blocks))
     with LocalCluster() as cluster:
         shell = subprocess.Popen(
-            ["bash", "-ec", f"trap 'kill -9 $(jobs -p) 2> /dev/null || true' EXIT\n{script}"],
+            ["bash", "-c", as_typed(f"trap 'kill -9 $(jobs -p) 2> /dev/null' EXIT\n{script}")],
             cwd=ROOT,
             env=cluster.environment | {"PARKINGD_OUTPUT": "table", "TMPDIR": str(cluster.folder)},
             stdout=subprocess.PIPE,

@@ -13,6 +13,7 @@ from parkingd.peers.secrets.keys import DEFAULT_FILE
 from tests import ROOT
 from tests.support.harness import Daemon, ctl_plain
 from tests.support.polling import until
+from tests.support.reader_shell import as_typed
 from tests.system.net.lab import NetLab
 from tests.system.net.network import Machine
 
@@ -24,7 +25,7 @@ def blocks(language: str) -> list[str]:
 
 
 def typed(machine: Machine, folder: Path, script: str) -> str:
-    words = [*machine.prefix, "bash", "-ec", script]
+    words = [*machine.prefix, "bash", "-c", as_typed(script)]
     return subprocess.run(words, cwd=folder, check=True, capture_output=True, text=True).stdout
 
 

@@ -6,8 +6,11 @@ environment's ``parkingd`` run the real version that is checked out.
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterator
 from typing import Final
 
+from tests.support.reader_shell import CLOSED, as_typed
 from tests.system.deploy.temporary_root.machine import Machine
 
 _FOLDER: Final = "/root/parkingd"
@@ -32,7 +35,21 @@ class Clone:
         """Select the version that this interpreter imports."""
         (self._folder / "checked-out").write_text(f'#!/bin/sh\nexec {python} -P -m parkingd "$@"\n')
 
-    def type(self, lines: str, *, status: int = 0) -> str:
-        """Type these lines in the clone until one fails, and return all that they print."""
+    def type(self, lines: str, *, stdin: str = "", status: int = 0) -> str:
+        """Type these lines in the clone as a reader does, and return all that they print."""
         script = f"unset PYTHONPATH; PATH=/usr/local/bin:$PATH; cd {_FOLDER}\n{lines}"
-        return self.machine.run("bash", "-ec", script, status=status)
+        return self.machine.run("bash", "-c", as_typed(script), stdin=stdin, status=status)
+
+    def fail(self, lines: str) -> None:
+        """Type lines that must fail with any status, and leave the shell open."""
+        printed = self.type('bash -c "$(cat)" || echo "status $?"', stdin=as_typed(lines))
+        assert re.search(rf"status (?!{CLOSED})\d+\n$", printed), printed
+
+    def spoilt(self, file: str) -> Iterator[None]:
+        """Yield while this file is missing, empty, and cut to its half. Then put it back."""
+        self.type(f"mv {file} /tmp/whole")
+        yield
+        for size in ("0", "$(($(wc -c < /tmp/whole) / 2))"):
+            self.type(f"cp -p /tmp/whole {file}; truncate --size {size} {file}")
+            yield
+        self.type(f"mv /tmp/whole {file}")

@@ -27,7 +27,8 @@ _HERE = Path(__file__).parent
 _SYSTEM = ("/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/bin", "/sbin", "/lib", "/lib64")
 _WATCHED = ("etc", "opt", "srv", "usr/local", "var")
 _FOLDERS = (
-    *("dev", "etc/systemd", "etc/sysusers.d", "opt", "root", "run/systemd/system", "srv"),
+    *("dev", "etc/alternatives", "etc/systemd", "etc/sysusers.d", "opt", "root"),
+    *("run/systemd/system", "srv"),
     *("stand-ins", "tmp", "usr/local/bin", "usr/local/lib/systemd/system", "var/lib", "var/tmp"),
 )
 _STAND_INS = {
@@ -134,6 +135,7 @@ def blank_machine(node: str = NAME, shared: Iterable[Path] = ()) -> Iterator[Mac
             (root / name).mkdir(parents=True)
         (root / "etc/passwd").write_text("root:x:0:0::/root:/bin/sh\n")
         (root / "etc/group").write_text("root:x:0:\n")
+        (root / "etc/alternatives/awk").symlink_to(Path("/usr/bin/awk").resolve())
         for name, script in _STAND_INS.items():
             (root / "stand-ins" / name).write_text(script)
             (root / "stand-ins" / name).chmod(0o755)
