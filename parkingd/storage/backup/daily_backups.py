@@ -138,7 +138,7 @@ class DailyBackups:
         try:
             remove_staged(self._staged)
             names = self._read(index)
-            while is_whole and len(names) > 1 and self._crowds_database():
+            while is_whole and self._deleting_makes_room(names[:-1]):
                 (self.folder / names[0]).unlink()
                 _log.warning("backup_deleted_for_space", extra={"values": {"file": names[0]}})
                 names = self._read(index)
@@ -154,12 +154,19 @@ class DailyBackups:
             self.failure = getattr(error, "strerror", None) or str(error)
         remove_staged(self._staged)
 
-    def _crowds_database(self) -> bool:
-        """Whether backups in the data directory take room that the database or the next backup
-        needs."""
-        return self.folder.is_relative_to(self._database.parent) and (
-            shutil.disk_usage(self.folder).free < self._database.stat().st_size + 2 * SPARE_BYTES
-        )
+    def _deleting_makes_room(self, names: list[str]) -> bool:
+        """Whether the database or the next backup lacks room in the data directory, and would have
+        it without these backups."""
+        data_dir = self._database.parent
+        if not names or not self.folder.is_relative_to(data_dir):
+            return False
+        size = self._database.stat().st_size
+        is_mounted = not _is_same_disk(self.folder, data_dir)
+        if is_mounted and shutil.disk_usage(data_dir).free < size + SPARE_BYTES:
+            return False
+        files = [(self.folder / name).lstat() for name in names]
+        freed = sum(it.st_size for it in files if it.st_nlink == 1)
+        return 0 < size + 2 * SPARE_BYTES - shutil.disk_usage(self.folder).free <= freed
 
     def _read(self, index: Path) -> list[str]:
         """The names of the backups that exist. Removes what an interrupted attempt has left."""

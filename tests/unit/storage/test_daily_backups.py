@@ -195,19 +195,59 @@ def test_what_a_crash_has_left_is_removed_and_a_deleted_backup_is_replaced(scene
     assert list(scene.data.iterdir()) == [scene.database]
 
 
-def test_backups_in_the_data_directory_make_room_but_the_newest_stays(
+SIZE = len("first")
+
+
+@pytest.mark.parametrize(
+    ("case", "lacking", "kept"),
+    [
+        ("same disk", 0, 3),
+        ("same disk", 1, 2),
+        ("same disk", 2 * SIZE, 1),
+        ("same disk", 2 * SIZE + 1, 3),
+        ("hard link", 2 * SIZE, 3),
+        ("incomplete state", 1, 3),
+        ("outside the data directory", 1, 3),
+        ("mounted", 1, 2),
+        ("mounted, and the database lacks room", 0, 3),
+        ("mounted, and the database lacks room", 1, 3),
+    ],
+)
+def test_old_backups_are_deleted_only_if_that_gives_the_room_that_is_needed(
+    scene: Scene, monkeypatch: pytest.MonkeyPatch, case: str, lacking: int, kept: int
+) -> None:
+    def disk_usage(path: Path) -> SimpleNamespace:
+        if is_mounted and path == scene.data:
+            return SimpleNamespace(free=SIZE + SPARE_BYTES - ("lacks room" in case))
+        freed = SIZE * (len(before) - len(scene.files()))
+        return SimpleNamespace(free=SIZE + 2 * SPARE_BYTES - lacking + freed)
+
+    if case != "outside the data directory":
+        scene.folder = scene.data / "backups"
+    scene.restart()
+    for day in range(3):
+        scene.at(24 * day)
+    before, is_mounted = scene.files(), case.startswith("mounted")
+    if case == "hard link":
+        (scene.data / "copy").hardlink_to(scene.folder / FIRST)
+    monkeypatch.setattr(shutil, "disk_usage", disk_usage)
+    monkeypatch.setattr(daily_backups, "_is_same_disk", lambda *_: not is_mounted)
+    assert scene.at(49, is_whole=case != "incomplete state") == []
+    assert scene.files() == before[-kept:]
+
+
+def test_old_backups_make_room_on_a_disk_that_is_too_full_for_the_next_one(
     scene: Scene, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     scene.folder = scene.data / "backups"
     scene.restart()
-    for day in range(3):
-        scene.at(24 * day)
-    before = scene.files()
-    monkeypatch.setattr(daily_backups, "SPARE_BYTES", 1 << 60)
-    scene.at(49, is_whole=False)
-    assert len(scene.files()) == 3
-    assert scene.at(50) == []
-    assert scene.files() == before[-1:]
+    assert scene.at(0) == scene.at(24) == []
+    monkeypatch.setattr(daily_backups, "SPARE_BYTES", 0)
+    monkeypatch.setattr(
+        shutil, "disk_usage", lambda _: SimpleNamespace(free=SIZE * (2 - len(scene.files())))
+    )
+    assert scene.at(48) == []
+    assert scene.files() == [FIRST.replace("0301", f"030{day}") for day in (2, 3)]
 
 
 @pytest.mark.slow
