@@ -12,7 +12,7 @@ that day, and a time without an offset is in the car park's time zone, or else i
 
 Run the script every few minutes: each run repairs what an earlier one has missed, such as a
 cancellation at a node that had not received the booking. Prints one line for each change and each
-warning.
+warning. While a row is wrong, the script books the other rows, cancels nothing, and exits with 1.
 """
 
 from __future__ import annotations
@@ -54,18 +54,26 @@ def parse_time(text: str, *, is_end: bool) -> datetime:
     return datetime.fromtimestamp(moment.timestamp(), UTC)
 
 
-def wanted_bookings(file: Path) -> dict[Name, datetime]:
-    """The end of each booking in the file that is not over. Raises ValueError or OSError."""
-    wanted = {}
+def wanted_bookings(file: Path) -> tuple[dict[Name, datetime], list[str]]:
+    """The end of each booking in the file that is not over, and an error for each wrong row.
+    Raises ValueError, OSError or csv.Error."""
+    wanted, errors = {}, []
     with file.open(encoding="utf-8-sig", newline="") as lines:
         rows = csv.reader(lines)
         if next(rows, None) != ["plate", "from", "until"]:  # An empty file must cancel nothing.
             raise ValueError("the first line is not plate,from,until")
-        for plate, first, last in filter(None, rows):
-            start, end = parse_time(first, is_end=False), parse_time(last, is_end=True)
+        for row in filter(None, rows):
+            try:
+                plate, first, last = row
+                start, end = parse_time(first, is_end=False), parse_time(last, is_end=True)
+                if end <= start:
+                    raise ValueError("the end is not after the start")
+            except (ValueError, OverflowError) as error:
+                errors.append(f"{file}, line {rows.line_num}: {error}")
+                continue
             if end > datetime.now(UTC):
                 wanted[plate.upper().replace(" ", "").replace("-", ""), start] = end
-    return wanted
+    return wanted, errors
 
 
 def listed_bookings(park: parkingd.CarPark, group: str) -> dict[Name, datetime | None]:
@@ -87,21 +95,25 @@ def report(change: Any) -> None:
         print(f"warning: {warning}")
 
 
-def sync(park: parkingd.CarPark, group: str, wanted: dict[Name, datetime]) -> bool:
-    """Cancel and book until the list has the wanted bookings. Returns whether none was refused."""
-    listed = listed_bookings(park, group)
-    for plate, start in sorted(listed.keys() - wanted.keys()):
-        report(park.unlist_plate(plate, period=start, only_group=group))
-    is_done = True
+def book(park: parkingd.CarPark, group: str, wanted: dict[Name, datetime]) -> list[str]:
+    """Book what the list lacks. Returns an error for each booking that is refused."""
+    listed, errors = listed_bookings(park, group), []
     for (plate, start), end in wanted.items():
         if listed.get((plate, start)) == end:
             continue
         try:
             report(park.list_plate(plate, valid_from=start, until=end, only_group=group))
         except parkingd.Refused as error:
-            print(f"{plate}: {error}", file=sys.stderr)
-            is_done = False
-    return is_done
+            errors.append(f"{plate}: {error}")
+    return errors
+
+
+def cancel(park: parkingd.CarPark, group: str, wanted: dict[Name, datetime]) -> bool:
+    """Cancel the bookings that are not wanted. Returns whether there were any."""
+    unwanted = sorted(listed_bookings(park, group).keys() - wanted.keys())
+    for plate, start in unwanted:
+        report(park.unlist_plate(plate, period=start, only_group=group))
+    return bool(unwanted)
 
 
 def main() -> int:
@@ -112,12 +124,18 @@ def main() -> int:
         with parkingd.connect() as park:
             use_time_zone(park)
             try:
-                wanted = wanted_bookings(file)
-            except (OSError, ValueError) as error:
+                wanted, errors = wanted_bookings(file)
+            except (OSError, ValueError, csv.Error) as error:
                 sys.exit(f"{file}: {error}")
-            return 0 if sync(park, group, wanted) else 1
+            errors += book(park, group, wanted)
+            # A wrong row may stand for any listed booking, so it stops every cancellation.
+            if not errors and cancel(park, group, wanted):
+                errors = book(park, group, wanted)  # A cancellation may have freed some time.
     except parkingd.Error as error:
         sys.exit(str(error))
+    for line in errors:
+        print(line, file=sys.stderr)
+    return 1 if errors else 0
 
 
 if __name__ == "__main__":

@@ -80,6 +80,46 @@ def test_the_list_follows_the_file_and_a_lost_cancellation_is_repaired(cluster, 
     until(lambda: groups(gary) == others, "only the entries of others remain")
 
 
+WRONG_ROWS = (
+    "GUEST1,2091-06-06,2091-06-02",
+    "GUEST1,2091-06-06,2019-06-08",
+    "GUEST1,2091-06-05,2019-06-08",
+    "GUEST1,2091-06-06,2091-06-38",
+    "GUEST1,0001-01-01T00:00+02:00,2091-06-08",
+    "GUEST1,2091-06-06",
+    "GUEST1,2091-06-06,2091-06-08,",
+    "GUEST1?,2091-06-05,2091-06-07",
+    ",2091-06-05,2091-06-07",
+)
+
+
+def test_a_wrong_row_cancels_nothing_and_the_other_rows_are_booked(cluster, tmp_path):
+    def starts():
+        items = gary.read("list")["items"]
+        return {it["plate"]: [each["valid_from"][:10] for each in it["bookings"]] for it in items}
+
+    def run_with(*rows):
+        file.write_text("\n".join(["plate,from,until", *rows]))
+        return run(gary, file)
+
+    gary, file = cluster.start("gary"), tmp_path / "bookings.csv"
+    assert run_with("GUEST1,2091-06-05,2091-06-07").returncode == 0
+    expected, others = {"GUEST1": ["2091-06-05"]}, []
+    for number, row in enumerate(WRONG_ROWS):
+        others.append(f"NEW{number},2091-07-01,2091-07-02")
+        expected[f"NEW{number}"] = ["2091-07-01"]
+        done = run_with(row, *others)
+        assert (done.returncode, len(done.stderr.splitlines()), starts()) == (1, 1, expected), row
+
+    # The old booking has the later start, so it hides all of the new one until it is cancelled.
+    assert run_with("GUEST1,2091-06-04,2091-06-07", "OVER1,2019-06-04,2019-06-07").returncode == 0
+    assert starts() == {"GUEST1": ["2091-06-04"]}
+    assert gary.read("list")["items"][0]["bookings"][0]["is_complete"]
+    # The list spells this plate otherwise than the script does.
+    for _ in range(2):
+        assert (run_with("GUEST.1,2091-06-04,2091-06-07").stderr, len(starts())) == ("", 1)
+
+
 TIMES = {
     "DAYS1": ("2091-06-05", "2091-06-07"),
     "SHORT1": ("2091-03-25", "20910325"),
