@@ -13,7 +13,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
 from typing import Final
 
@@ -50,13 +50,27 @@ async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candida
     Returns the nodes that were found by multicast DNS. Discovery needs this list to start quickly,
     because those nodes would answer a repeated query only after a second.
     """
+    known = [] if config.data_dir is None else stored_addresses(config.data_dir)
+    hellos, used_mdns = await collect_hellos(config, keys, known)
+    _refuse_outdated(config, hellos)
+    if not used_mdns:
+        return []
+    return [Candidate(address, "mdns", name) for address, (name, _) in hellos.items()]
+
+
+async def collect_hellos(
+    config: Config, keys: KeyPair, known: Iterable[Address]
+) -> tuple[dict[Address, tuple[str, Hello]], bool]:
+    """Ask the ``known`` addresses and the nodes that discovery finds, without changing them.
+
+    Returns the name and the hello of each node that answers, and whether multicast DNS was needed.
+    """
     data_dir = config.data_dir
     is_upgrade = data_dir is not None and (data_dir / DATABASE_FILE).exists()
     cluster = wire_cluster_name(config.cluster, config.admission)
     with contextlib.closing(VersionProbe(keys, cluster, config.name)) as probe:
-        if data_dir is not None:
-            for address in stored_addresses(data_dir):
-                probe.ask(address)
+        for address in known:
+            probe.ask(address)
         async with _searching(replace(config, mdns=False), keys, probe) as first_round:
             await asyncio.wait({first_round}, timeout=LOOK_UP_S)
         needs_mdns = config.mdns and not probe.hellos  # One member names all the others.
@@ -65,10 +79,7 @@ async def refuse_outdated_members(config: Config, keys: KeyPair) -> list[Candida
                 with contextlib.suppress(TimeoutError):
                     wait_s = MDNS_UPGRADE_S if is_upgrade else MDNS_S
                     await asyncio.wait_for(probe.is_answered.wait(), wait_s)
-    _refuse_outdated(config, probe.hellos)
-    if not needs_mdns:
-        return []
-    return [Candidate(address, "mdns", name) for address, (name, _) in probe.hellos.items()]
+    return probe.hellos, needs_mdns
 
 
 @contextlib.asynccontextmanager

@@ -85,9 +85,13 @@ def install_parser() -> FlagParser:
         "--restore",
         metavar="FILE",
         help="Start from this backup, and set the present database aside. On a blank machine, "
-        "also give --cookie-file.",
+        "also give --cookie-file. Another car park's backup is refused while a member runs.",
     )
-    parser.add_argument(FILE_FLAG, metavar="FILE", help="Take the settings from this TOML file.")
+    parser.add_argument(
+        FILE_FLAG,
+        metavar="FILE",
+        help="Take the settings from this TOML file, and keep a copy of the earlier ones.",
+    )
     parser.add_argument("--dry-run", action="store_true", help=_DRY_RUN)
     parser.add_argument("-h", "--help", action="store_true", help="Print this help and exit.")
     return parser

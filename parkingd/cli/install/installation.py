@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.cli.install import service, shared_address, take_over
+from parkingd.cli.install.kept_files import KeptFiles
 from parkingd.cli.install.machine import (
+    CONFIG,
     CURRENT,
     DATA,
     DROP_IN,
@@ -59,6 +61,7 @@ class Installation:
         self._settings = settings = Settings(self._source, request, restored)
         if self._restore:
             self._restore.check_cookie(settings)
+            self._restore.check_car_park(settings)
         self._config, self._control = settings.config, settings.control
         self._record = restored or self._config.data_dir or DATA
         """The folder with the database from which the service will start."""
@@ -73,6 +76,11 @@ class Installation:
             self._remember_members(trial.socket)
         self._changes = [file for file in self._files() if file.is_change]
         self._earlier = [PathState.read(file.path) for file in self._changes]
+        # A flag changes one setting, which the same flag can change back.
+        keeps_config = request.config_file or self._restore
+        self._kept_files = KeptFiles(
+            it for it in settings.files() if it.path != CONFIG or keeps_config
+        )
         self._is_new_program = not self._program.folder.exists()
         self._kept = {self._program.folder, CURRENT.resolve()}
         self._has_lost_python = CURRENT.exists() and not (CURRENT / "bin/python").exists()
@@ -105,10 +113,11 @@ class Installation:
 
     def conclude(self) -> None:
         """Print a summary of the running node."""
+        self.notes += self._kept_files.notes()
         with service.connect(self._control) as park:
             self.notes += print_summary(park, self._config, is_new=not self._source.is_service)
             if self._restore:
-                self._restore.conclude(park.status().warning_codes)
+                self._restore.conclude(park.status().warning_codes, self._kept_files.paths)
 
     def _files(self) -> Iterator[PathState]:
         yield from self._settings.files()
@@ -138,6 +147,7 @@ class Installation:
             yield Step(text, lambda: take_over.move_record(self._config))
         if self._restore:
             yield self._restore.step
+        yield from self._kept_files.steps()
         yield from (file.step for file in self._changes)
 
     def _adoption(self) -> Iterator[Step]:
@@ -203,6 +213,7 @@ class Installation:
             run("systemctl", "disable", SERVICE, check=False)
         for file in self._earlier:
             file.write()
+        self._kept_files.remove()
         if self._is_new_program:
             shutil.rmtree(self._program.folder)
         if not self._source.is_service and not self._format:

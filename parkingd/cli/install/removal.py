@@ -27,8 +27,10 @@ from parkingd.cli.install.machine import (
 )
 from parkingd.cli.install.program import COMMANDS, LINKS, copies
 from parkingd.cli.install.settings import DEFAULT_BACKUPS
-from parkingd.client import Error
-from parkingd.errors import UsageError
+from parkingd.cli.install.sources import service_source
+from parkingd.client import CarPark, Error
+from parkingd.errors import ConfigError, UsageError
+from parkingd.protocol.api.outcomes import ONLY_DISK
 from parkingd.storage.disk.data_dir import stored_name
 from parkingd.system.rundir import SYSTEM_DIR, find_daemons
 
@@ -37,8 +39,8 @@ class _Peers(NamedTuple):
     """What the running node knows about the other members."""
 
     alive: list[str]
-    is_synced: bool
-    """Whether those members have the same record as this node."""
+    have_record: bool
+    """Whether those members have the state and the journal of this node on their disks."""
 
 
 class Removal:
@@ -46,7 +48,8 @@ class Removal:
 
     def __init__(self, *, purge: bool) -> None:
         self._purge = purge
-        self._name = stored_name(DATA)
+        self._name = stored_name(DATA) or _name_without_identity()
+        """None: this machine has no data to lose."""
         self._peers = _ask_for_peers()
         self.notes: list[str] = []
 
@@ -91,7 +94,7 @@ class Removal:
     def _confirm(self) -> None:
         if self._peers is None:
             print("This node does not run. Its cars are lost, unless another machine has them.")
-        elif self._peers.alive and self._peers.is_synced:
+        elif self._peers.alive and self._peers.have_record:
             print(f"The record of the car park stays on {', '.join(self._peers.alive)}.")
         else:
             print("No other member is known to have the record: its cars and journal may be lost.")
@@ -106,7 +109,24 @@ def _ask_for_peers() -> _Peers | None:
     """Ask the service's node for its members; None if it does not run, or does not respond."""
     for daemon in find_daemons([SYSTEM_DIR], None):
         with contextlib.suppress(Error), service.connect(daemon.socket) as park:
-            is_synced = bool(park.wait("synced", timeout=5))
+            have_record = _is_record_copied(park)
             alive = (it.name for it in park.members().items if it.state == "alive")
-            return _Peers([name for name in alive if name != daemon.name], is_synced)
+            return _Peers([name for name in alive if name != daemon.name], have_record)
     return None
+
+
+def _is_record_copied(park: CarPark) -> bool:
+    with contextlib.suppress(Error):  # An old release does not know the condition `past`.
+        if park.wait("synced", "past", timeout=5) and (past := park.status().past):
+            return past.text != ONLY_DISK
+    return False
+
+
+def _name_without_identity() -> str | None:
+    """The name to ask for if the identity file is missing or damaged: the one in the settings, or
+    else that of the service. None if the folders of the data and the settings are empty."""
+    if not any(it.is_dir() and any(it.iterdir()) for it in (DATA, ETC)):
+        return None
+    with contextlib.suppress(ConfigError, OSError, ValueError):
+        return str(service_source().values().get("name", USER))
+    return USER

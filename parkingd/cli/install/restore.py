@@ -11,9 +11,11 @@ import contextlib
 import shutil
 import sqlite3
 import tempfile
+from collections.abc import Mapping
 from pathlib import Path
 
-from parkingd.cli.install.machine import DATA, USER, Step, run
+from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, USER, Step, run
+from parkingd.cli.install.other_car_park import refuse_other_car_park
 from parkingd.cli.install.settings import Settings, is_listening
 from parkingd.cli.install.sources import Flags
 from parkingd.errors import ConfigError
@@ -90,6 +92,10 @@ class Restore:
             "machines join anew"
         )
 
+    def check_car_park(self, settings: Settings) -> None:
+        """Raise ConfigError if a running member shows that the backup is of another car park."""
+        refuse_other_car_park(self._file, self.folder, settings)
+
     @property
     def step(self) -> Step:
         """The step that replaces the database. The service must be stopped before it."""
@@ -108,6 +114,7 @@ class Restore:
         finally:
             draft.unlink(missing_ok=True)
         if self._database.exists():
+            files.remove_database(self._aside)  # A deleted file of that name may have left its WAL.
             files.move_database(self._database, self._aside)
         files.recover_replacement(self._database)
 
@@ -117,8 +124,9 @@ class Restore:
         if self._aside.exists():
             files.move_database(self._aside, self._database)
 
-    def conclude(self, warning_codes: tuple[str, ...]) -> None:
-        """Print what the operator has to know and do after the restore."""
+    def conclude(self, warning_codes: tuple[str, ...], kept: Mapping[Path, Path]) -> None:
+        """Print what the operator has to know and do after the restore. ``kept``: see
+        `KeptFiles.paths`."""
         print(
             "\nThe backup is restored. Members that kept their record add all later changes to it."
             "\nWithout such a member, forget again the plates that were forgotten since the backup."
@@ -126,5 +134,18 @@ class Restore:
         if "access_unconfirmed" in warning_codes:
             print("Accounts and all but lane tokens are locked: see `sudo parkingd-ctl status`.")
         if self._aside.exists():
-            print(f"To go back: parkingd install --restore {self._aside}")
-            print("That file has plates: delete it when you no longer need it.")
+            print(self._way_back(kept))
+            print(f"{self._aside} has plates: delete it when you no longer need it.")
+
+    def _way_back(self, kept: Mapping[Path, Path]) -> str:
+        try:
+            Restore(self._aside, self.flags)
+        except ConfigError as error:
+            return f"The earlier database is kept, but you cannot go back to it: {error}"
+        flags = {COOKIE: "--cookie-file", CONFIG: "--config"}
+        earlier = "".join(f" {flag} {kept[path]}" for path, flag in flags.items() if path in kept)
+        return (
+            "A member that keeps its record also brings back what this backup has added. So before "
+            "you go back,\nrun `sudo systemctl stop parkingd` on all machines, and then restore "
+            f"each of them.\nTo go back: parkingd install --restore {self._aside}{earlier}"
+        )

@@ -41,8 +41,9 @@ from parkingd.peers.secrets.keys import (
     derive_keys,
     preview_cookie,
 )
+from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
-from parkingd.storage.disk.data_dir import stored_identity
+from parkingd.storage.disk.data_dir import DATABASE_FILE, stored_identity
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
 
@@ -54,6 +55,10 @@ CONNECT_S: Final = 3.0
 _PLACES: Final = {"cookie_file": COOKIE, "data_dir": DATA, "runtime_dir": SYSTEM_DIR}
 _NOT_KEPT: Final = (*_PLACES, "cookie", "join", "ephemeral", "log_format")
 _FOUNDING: Final = ("spaces", "gates", "almost_full", "almost_full_clear", "full", "full_clear")
+_PURGE: Final = "delete that record with `parkingd uninstall --purge`"
+_CHECK_AND_PURGE: Final = (
+    f"check that this is the right machine, and make a backup; only then {_PURGE}"
+)
 _HEADER: Final = (
     "# The settings of this node: docs/reference/configuration.md.\n"
     "# After a change: sudo systemctl restart parkingd\n"
@@ -74,10 +79,13 @@ class Settings:
             owner: Flags = {"cluster": identity.cluster, "name": identity.name}
             source = replace(source, flags=owner)
             self._refuse_other_node(owner, source.amended(request).values())
+        elif self._is_other_cookie() and (DATA / DATABASE_FILE).exists():
+            raise ConfigError(f"{DATA} has the record of another car park", _CHECK_AND_PURGE)
         amended = source.amended(request)
         self.config = config = self._load(amended)
         before = _loaded(source) if source.is_service or source.daemon else None
-        self._old = {} if before is None or not source.is_service else _explicit(before)
+        self._installed = before if source.is_service else None
+        self._old = {} if self._installed is None else _explicit(self._installed)
         self.has_record = bool(config.data_dir and stored_identity(config.data_dir))
         self.control = control_socket_path(SYSTEM_DIR, config.cluster, config.name)
         self.is_cookie_given = bool(joining or config.cookie or config.cookie_file)
@@ -86,6 +94,8 @@ class Settings:
         self.values = _explicit(config)
         self._refuse_ineffective(request)
         replaced = source.daemon or next(iter(find_daemons([SYSTEM_DIR], None)), None)
+        self.replaced = replaced
+        """The running daemon that the service replaces."""
         self._check_machine(held_ports(before, replaced.socket) if before and replaced else set())
         self._copies = list(self._copy_named_files())
         self.backup_dir = self._backup_dir(request.uid)
@@ -95,6 +105,16 @@ class Settings:
         if is_first_start(at_start):
             keys = derive_keys(self._cookie, config.cluster)
             asyncio.run(refuse_outdated_members(at_start, keys))
+
+    def memberships(self) -> dict[KeyPair, Config]:
+        """The keys and settings with which the node meets its members: after the installation, and
+        before it if the cookie changes."""
+        found = {derive_keys(self._cookie, self.config.cluster): self.config}
+        if (installed := self._installed) is not None:
+            with contextlib.suppress(ConfigError):  # The present cookie may be lost or damaged.
+                if cookie := preview_cookie(cookie_sources(installed), None):
+                    found[derive_keys(cookie.text, installed.cluster)] = installed
+        return found
 
     def files(self) -> list[PathState]:
         """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""
@@ -140,18 +160,19 @@ class Settings:
     def _refuse_other_node(self, owner: Flags, wanted: Mapping[str, object]) -> None:
         if self.invitation is not None:
             wanted = {**wanted, "cluster": self.invitation.cluster}
-        is_other_cookie = (
+        existing = f"{DATA} has the record of {owner['name']} of cluster {owner['cluster']}"
+        if self._is_other_cookie() or wanted["cluster"] != owner["cluster"]:
+            raise ConfigError(f"{existing}, which is another car park", _CHECK_AND_PURGE)
+        if wanted["name"] != owner["name"]:
+            hint = f"keep that name, or {_PURGE}"
+            raise ConfigError(f"{existing}, not of {wanted['name']}", hint)
+
+    def _is_other_cookie(self) -> bool:
+        return (
             self.invitation is not None
             and COOKIE.exists()
             and COOKIE.read_text(encoding="utf-8").strip() != self.invitation.cookie.strip()
         )
-        existing = f"{DATA} has the record of {owner['name']} of cluster {owner['cluster']}"
-        purge = "delete that record with `parkingd uninstall --purge`"
-        if is_other_cookie or wanted["cluster"] != owner["cluster"]:
-            hint = f"check that this is the right machine, and make a backup; only then {purge}"
-            raise ConfigError(f"{existing}, which is another car park", hint)
-        if wanted["name"] != owner["name"]:
-            raise ConfigError(f"{existing}, not of {wanted['name']}", f"keep that name, or {purge}")
 
     def _find_cookie(self) -> str:
         sources = cookie_sources(self.config)
@@ -292,10 +313,16 @@ def held_ports(running: Config, control: Path) -> set[int]:
     Without the setting ``port``, the daemon has chosen a free pair, which its address file names.
     """
     ports = {address.port for _, address in _listeners(running)}
-    with contextlib.suppress(OSError), control.with_suffix(SUFFIX).open("rb") as file:
-        if published := AddressFile.decode_untrusted(file.read(FILE_BYTES_MAX)):
-            ports |= {published.port, published.pub_port}
+    if published := address_file(control):
+        ports |= {published.port, published.pub_port}
     return ports
+
+
+def address_file(control: Path) -> AddressFile | None:
+    """The address that the daemon with this control socket has published, if any."""
+    with contextlib.suppress(OSError), control.with_suffix(SUFFIX).open("rb") as file:
+        return AddressFile.decode_untrusted(file.read(FILE_BYTES_MAX))
+    return None
 
 
 def _require_free(key: str, address: Address) -> None:

@@ -357,6 +357,10 @@ class VersionNodes(NamedTuple):
     nodes: tuple[str, ...]
 
 
+ONLY_DISK: Final = "no other node has a disk"
+"""The text of a `PastState` that is complete only because no other node keeps a journal."""
+
+
 @frozen
 class PastState:
     """Whether this node has the journal lines and the counts of the other nodes."""

@@ -100,7 +100,8 @@ def test_a_restore_sets_aside_a_database_that_this_version_cannot_use(machine: M
         assert machine.service() == STOPPED, case
         assert [*machine.files(f"{DATA[1:]}/parkingd.db").values()] == [*spoilt], case
 
-        machine.parkingd("install --restore /srv/backup.db")
+        printed = machine.parkingd("install --restore /srv/backup.db")
+        assert ("cannot go back" in printed, "To go back" in printed) == (True, False), case
         assert (machine.service(), machine.plates()) == (RUNNING, {"KEPT1"}), case
         aside = machine.files(f"{DATA[1:]}/parkingd.db.set-aside-{number}")
         assert [*aside.values()] == [*spoilt], case

@@ -7,6 +7,8 @@ import os
 import pytest
 
 from parkingd.cli.install.restore import Restore
+from parkingd.core.lot.metadata import founder_of
+from parkingd.storage.state.stored_lot import stored_lot
 from tests.support.harness import Cluster
 from tests.system.upgrade.release import Release
 
@@ -15,7 +17,12 @@ def test_a_backup_of_a_release_can_be_restored(cluster: Cluster, release: Releas
     gary = cluster.start("gary", command=release.daemon)
     saved = gary.read("backup", str(file := cluster.root / "gary.db"))
     assert (saved["path"], saved["bytes"]) == (str(file), file.stat().st_size)
-    assert Restore(file, {}).flags == {"cluster": "default", "name": "gary"}
+    restore = Restore(file, {})
+    assert restore.flags == {"cluster": "default", "name": "gary"}
+    # `refuse_other_car_park` compares the id of this lot.
+    lot = stored_lot(restore.folder, cluster="default", name="gary")
+    assert lot is not None
+    assert founder_of(lot.lot) in lot.names
     assert not list(cluster.root.rglob("backup-*"))
 
 

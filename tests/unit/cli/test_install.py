@@ -11,15 +11,17 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import removal, settings, shared_address, summary
+from parkingd.cli.install import removal, settings, shared_address, sources, summary
 from parkingd.cli.install.command import install_parser
-from parkingd.cli.install.machine import PathState
+from parkingd.cli.install.kept_files import KeptFiles
+from parkingd.cli.install.machine import PathState, Step
 from parkingd.config import Config, load_config
 from parkingd.config.invited import own_files, shared_settings
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.local import AddressFile
 from parkingd.peers.secrets.invitation import Invitation, read_invitation
+from parkingd.protocol.api.outcomes import ONLY_DISK
 from parkingd.protocol.wire.messages import Address
 
 ROUTES = """\
@@ -171,6 +173,73 @@ def test_a_purge_advises_forgetting_only_a_node_that_ran_beside_others(
     job.conclude()
     assert any("members forget a" in note for note in job.notes) == is_advised
     assert said in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("met", "past", "stays"),
+    [
+        ({"synced", "past"}, "compared with b", True),
+        ({"synced"}, "copying from b", False),
+        ({"past"}, "compared with b", False),
+        ({"synced", "past"}, ONLY_DISK, False),
+        ({"synced", "past"}, None, False),
+    ],
+)
+def test_a_purge_says_that_the_record_stays_only_when_another_disk_has_the_journal(
+    met, past, stays, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    connect = MagicMock()
+    park = connect().__enter__()
+    park.members().items = [SimpleNamespace(name=name, state="alive") for name in "ab"]
+    park.wait = lambda *conditions, timeout: met.issuperset(conditions)
+    park.status().past = past and SimpleNamespace(text=past)
+    monkeypatch.setattr(removal.service, "connect", connect)
+    monkeypatch.setattr(removal, "find_daemons", lambda *_: [SimpleNamespace(name="a", socket="")])
+    monkeypatch.setattr(removal, "stored_name", lambda _: "a")
+    monkeypatch.setattr(sys, "stdin", io.StringIO("a\n"))
+    next(removal.Removal(purge=True).plan()).run()  # Only the question.
+    assert ("stays on b" in capsys.readouterr().out) == stays
+
+
+@pytest.mark.parametrize(
+    ("files", "name"),
+    [
+        ({"data/identity": "", "etc/parkingd.toml": 'name = "a"'}, "a"),
+        ({"data/identity": "{", "etc/parkingd.toml": "name ="}, "parkingd"),
+        ({"data/parkingd.db": ""}, "parkingd"),
+        ({"data/backups/old.db": ""}, "parkingd"),
+        ({"etc/cookie": ""}, "parkingd"),
+        ({}, None),
+    ],
+)
+def test_a_purge_asks_without_an_identity_whenever_there_is_data_to_lose(
+    files, name, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "etc").mkdir()
+    for path, text in files.items():
+        PathState(tmp_path / path, text.encode()).write()
+    monkeypatch.setattr(removal, "DATA", tmp_path / "data")
+    monkeypatch.setattr(removal, "ETC", tmp_path / "etc")
+    monkeypatch.setattr(sources, "CONFIG", tmp_path / "etc/parkingd.toml")
+    monkeypatch.setattr(sources, "ENVIRONMENT", tmp_path / "etc/environment")
+    monkeypatch.setattr(removal, "find_daemons", lambda *_: [])
+    monkeypatch.setattr(removal.shared_address, "removal", lambda: [Step("no question", print)])
+    monkeypatch.setattr(sys, "stdin", io.StringIO(f"{name}\n"))
+    next(removal.Removal(purge=True).plan()).run()  # Only the question.
+    assert (f"Type {name} to delete" in capsys.readouterr().out) == (name is not None)
+
+
+def test_only_a_file_that_gets_another_content_is_kept(tmp_path: Path) -> None:
+    wanted = [PathState(tmp_path / name, b"new") for name in ("absent", "equal", "other")]
+    wanted[1].write()
+    for number, content in enumerate((b"first", b"second"), 1):
+        PathState(tmp_path / "other", content, 0o600).write()
+        kept = KeptFiles(wanted)
+        assert kept.paths == {tmp_path / "other": tmp_path / f"other.replaced-{number}"}
+        for step in (*kept.steps(), wanted[2].step):
+            step.run()
+    assert PathState.read(tmp_path / "other.replaced-1")[1:] == (b"first", 0o600)
+    assert not list(KeptFiles(wanted).steps())
 
 
 def test_the_examples_of_the_help_parse() -> None:

@@ -20,7 +20,7 @@ from itertools import accumulate
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.outcomes import PastState
+from parkingd.protocol.api.outcomes import ONLY_DISK, PastState
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.history.journal_sync.sync_context import RETRY_MS, SyncContext
 from parkingd.protocol.members import Member
@@ -161,7 +161,7 @@ class JournalPull:
             return PastState(True, f"compared with {_names(neighbours)}")
         is_only_disk = not shared.absent_nodes() and all(it.ephemeral for it in peers)
         if shared.has_lot and is_only_disk:
-            return PastState(True, "no other node has a disk")
+            return PastState(True, ONLY_DISK)
         return PastState(False, "no other node with a disk can be reached")
 
     def census(self, now: Now) -> Census | None:

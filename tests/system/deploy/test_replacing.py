@@ -1,0 +1,86 @@
+"""What `parkingd install` checks and keeps before it replaces a database, a cookie or settings."""
+
+from __future__ import annotations
+
+import os
+import re
+
+import pytest
+
+from tests.system.deploy.temporary_root.machine import NAME, Machine, blank_machine
+
+pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="a temporary root needs root")
+
+INSTALL = f"install --name {NAME} --no-mdns"
+CTL = "/opt/parkingd/current/bin/parkingd-ctl"
+STOP = "systemctl stop parkingd"
+DATA, ETC = "/var/lib/parkingd", "/etc/parkingd"
+OTHER = "install --restore /srv/other.db"
+
+
+def go_back(machine: Machine, printed: str) -> str:
+    assert f"`sudo {STOP}` on all machines" in printed
+    machine.shell(STOP)
+    return machine.parkingd(*re.findall("To go back: parkingd (.*)", printed))
+
+
+def test_the_backup_of_another_car_park_is_restored_only_when_no_member_runs() -> None:
+    with blank_machine() as one, blank_machine("lane-2") as two:
+        one.parkingd(INSTALL)
+        one.read("track", "OTHER1", 1)
+        one.shell(f"{CTL} backup /srv/other.db; cp -p {ETC}/cookie /srv/other-cookie")
+        one.parkingd("uninstall --purge", stdin=f"{NAME}\n")
+        one.connect_to(two)
+        one.parkingd(INSTALL)
+        one.read("track", "OWN1", 1)
+        assert f"runs on {NAME}; nothing was changed" in one.parkingd(OTHER, status=2)
+
+        two.parkingd("install --no-mdns --join -", stdin=one.read("invite", "lane-2")["command"])
+        one.shell(STOP)
+        before = one.files()
+        with_cookie = f"{OTHER} --cookie-file /srv/other-cookie"
+        assert "runs on lane-2;" in one.parkingd(with_cookie, status=2)
+        assert one.files() == before
+
+        two.shell(STOP)
+        cookie = one.shell(f"cat {ETC}/cookie")
+        # The operator has deleted an earlier database, but not its WAL.
+        one.shell(f"echo orphan > {DATA}/parkingd.db.set-aside-1-wal")
+        printed = one.parkingd(f"{with_cookie} --journal-days 77")
+        one.shell(f"! grep -rx orphan {DATA}")
+        assert one.plates() == {"OTHER1"}
+        printed = go_back(one, printed)
+        assert (one.plates(), one.shell(f"cat {ETC}/cookie")) == ({"OWN1"}, cookie)
+        one.shell(f"! grep journal_days {ETC}/parkingd.toml")
+        go_back(one, printed)
+        assert one.plates() == {"OTHER1"}
+
+        # Without its identity file, a record is still not merged into the inviting car park.
+        two.shell(f": > {DATA}/identity")
+        invitation = one.read("invite", "lane-2")["command"]
+        assert "another car park" in two.parkingd("install --join -", stdin=invitation, status=2)
+        assert "Type lane-2 to delete" in two.parkingd("uninstall --purge", status=2)
+        two.shell(f"grep -q OWN1 {DATA}/parkingd.db")
+
+
+def test_replaced_settings_and_cookies_are_kept_until_a_purge() -> None:
+    with blank_machine() as machine:
+        blank = machine.files()
+        machine.parkingd(INSTALL)
+        machine.shell(f"chmod 644 {ETC}/parkingd.toml; echo 'mdns = false' > /srv/cut.toml")
+        machine.shell("umask 077; head -c 32 /dev/urandom | base64 > /srv/cookie")
+        before = machine.files(ETC[1:])
+        flags = "--config /srv/cut.toml --cookie-file /srv/cookie"
+        assert "is kept as" not in machine.fail_to_install(flags)
+        assert machine.files(ETC[1:]).keys() == before.keys()
+
+        before = machine.files(f"{ETC[1:]}/parkingd.toml", f"{ETC[1:]}/cookie")
+        printed = machine.parkingd(f"install {flags}")
+        machine.parkingd(f"install {flags}")
+        for path, state in before.items():
+            assert f"is kept as /{path}.replaced-1;" in printed
+            assert [*machine.files(f"{path}.replaced-1").values()] == [state]
+        assert "is kept as" not in machine.parkingd("install --journal-days 78")
+
+        machine.parkingd("uninstall --purge", stdin=f"{NAME}\n")
+        assert machine.files().keys() - blank.keys() == {"srv/cookie", "srv/cut.toml"}

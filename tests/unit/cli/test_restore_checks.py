@@ -1,0 +1,75 @@
+"""The decisions of `parkingd install` about another car park, with stand-ins for the nodes."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import AsyncMock, MagicMock
+
+import pytest
+
+from parkingd.cli.install import other_car_park
+from parkingd.core.lot.metadata import lot_id
+from parkingd.core.time.causal import CausalContext
+from parkingd.errors import ConfigError
+from parkingd.protocol.wire.messages import Address
+
+OURS, THEIRS = lot_id(10, 1), lot_id(20, 2)
+STRANGER = {"lot": THEIRS, "founded": True, "context": ()}
+UNUSED = {"members": ["a"], "inside": 0, "plates": []}
+
+
+@pytest.mark.parametrize(
+    ("backup", "hello", "is_other"),
+    [
+        ({}, {}, True),
+        ({}, {"lot": OURS}, False),
+        ({}, {"context": CausalContext({1: 1}).parts()}, False),
+        ({"names": {2: "b"}}, {}, False),
+        ({}, {"founded": False}, False),
+        ({}, {"lot": None}, False),
+        ({"lot": None}, {}, False),
+    ],
+    ids=["other", "same", "merged since", "merged before", "joining", "new node", "no lot"],
+)
+def test_a_lot_is_another_one_unless_a_merge_links_it(backup, hello, is_other) -> None:
+    lot = SimpleNamespace(**{"lot": OURS, "names": {}} | backup)
+    assert other_car_park.is_other_lot(lot, SimpleNamespace(**STRANGER | hello)) == is_other
+
+
+@pytest.mark.parametrize(
+    ("node", "use", "is_refused"),
+    [
+        ("a", {}, False),
+        ("b", {}, True),
+        ("a", None, True),
+        ("a", {"members": ["a", "b"]}, True),
+        ("a", {"inside": 1}, True),
+        ("a", {"plates": ["ABC123"]}, True),
+    ],
+)
+def test_only_an_unused_node_of_this_machine_may_run_another_lot(
+    node, use, is_refused, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """``use``: what the node of this machine has; None if it does not run."""
+    connect, state = MagicMock(), UNUSED | (use or {})
+    park = connect().__enter__()
+    park.members().items, park.known_plates().items = state["members"], state["plates"]
+    park.lot().inside = state["inside"]
+    hellos = {Address("127.0.0.1", 1): (node, SimpleNamespace(**STRANGER))}
+    lot = SimpleNamespace(lot=OURS, names={})
+    monkeypatch.setattr(other_car_park.service, "connect", connect)
+    monkeypatch.setattr(other_car_park, "DATA", tmp_path)
+    monkeypatch.setattr(other_car_park, "stored_lot", lambda *_, **__: lot)
+    monkeypatch.setattr(other_car_park, "collect_hellos", AsyncMock(return_value=(hellos, False)))
+    settings = SimpleNamespace(
+        config=SimpleNamespace(cluster="default", name="a"),
+        replaced=None if use is None else SimpleNamespace(socket=tmp_path / "a.ctl"),
+        memberships=lambda: {"keys": "config"},
+    )
+    try:
+        other_car_park.refuse_other_car_park(Path("a.db"), tmp_path, settings)
+    except ConfigError as error:
+        assert (is_refused, f"runs on {node};" in str(error)) == (True, True)
+    else:
+        assert not is_refused
