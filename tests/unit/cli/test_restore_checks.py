@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 
-from parkingd.cli.install import other_car_park
+from parkingd.cli.install import other_car_park, settings
+from parkingd.cli.install.sources import Request, Source
 from parkingd.core.lot.metadata import lot_id
 from parkingd.core.time.causal import CausalContext
 from parkingd.errors import ConfigError
@@ -62,14 +64,46 @@ def test_only_an_unused_node_of_this_machine_may_run_another_lot(
     monkeypatch.setattr(other_car_park, "DATA", tmp_path)
     monkeypatch.setattr(other_car_park, "stored_lot", lambda *_, **__: lot)
     monkeypatch.setattr(other_car_park, "collect_hellos", AsyncMock(return_value=(hellos, False)))
-    settings = SimpleNamespace(
+    wanted = SimpleNamespace(
         config=SimpleNamespace(cluster="default", name="a"),
         replaced=None if use is None else SimpleNamespace(socket=tmp_path / "a.ctl"),
         memberships=lambda: {"keys": "config"},
     )
-    try:
-        other_car_park.refuse_other_car_park(Path("a.db"), tmp_path, settings)
-    except ConfigError as error:
-        assert (is_refused, f"runs on {node};" in str(error)) == (True, True)
-    else:
-        assert not is_refused
+    with pytest.raises(ConfigError, match=f"runs on {node};") if is_refused else nullcontext():
+        other_car_park.refuse_other_car_park(Path("a.db"), tmp_path, wanted)
+
+
+class AcceptedError(Exception):
+    """Ends the constructor of `Settings` after the checks of the existing record."""
+
+
+@pytest.mark.parametrize(
+    ("record", "cookie", "flags", "refusal"),
+    [
+        ("whole", "own", {}, None),
+        ("whole", "other", {}, "another car park"),
+        ("whole", None, {"cluster": "east"}, "another car park"),
+        ("whole", None, {"name": "b"}, "not of b"),
+        ("no identity", "own", {}, None),
+        ("no identity", None, {}, None),
+        ("no identity", "other", {}, "another car park"),
+        ("none", "other", {}, None),
+    ],
+)
+def test_a_record_joins_no_other_car_park_even_without_its_identity_file(
+    record, cookie, flags, refusal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """``cookie``: that of the invitation, if there is one."""
+    (tmp_path / "cookie").write_text("own\n")
+    if record != "none":
+        (tmp_path / "parkingd.db").touch()
+    identity = SimpleNamespace(cluster="default", name="a") if record == "whole" else None
+    invitation = SimpleNamespace(cluster="default", cookie=cookie)
+    monkeypatch.setattr(settings, "DATA", tmp_path)
+    monkeypatch.setattr(settings, "COOKIE", tmp_path / "cookie")
+    monkeypatch.setattr(settings, "stored_identity", lambda _: identity)
+    monkeypatch.setattr(settings, "read_invitation", lambda _: invitation)
+    monkeypatch.setattr(settings.Settings, "_load", MagicMock(side_effect=AcceptedError))
+    request = Request(flags | ({"join": "-"} if cookie else {}), None, None, False, 0, {}, [])
+    with pytest.raises(ConfigError if refusal else AcceptedError, match=refusal):
+        settings.Settings(Source({}, {}, is_service=True), request, None)
