@@ -104,6 +104,7 @@ def test_a_wrong_row_cancels_nothing_and_the_other_rows_are_booked(cluster, tmp_
 
     gary, file = cluster.start("gary"), tmp_path / "bookings.csv"
     assert run_with("GUEST1,2091-06-05,2091-06-07").returncode == 0
+    assert run(gary, file).stdout == ""
     expected, others = {"GUEST1": ["2091-06-05"]}, []
     for number, row in enumerate(WRONG_ROWS):
         others.append(f"NEW{number},2091-07-01,2091-07-02")
