@@ -495,7 +495,7 @@ _NODES: Final = {
     "backup": CommandHelp(
         "FILE",
         "Copy this node's database while it runs.",
-        ("backup gary.db", "backup - > gary.db"),
+        ("backup gary.db", "backup - > new.db && mv new.db gary.db"),
         argument("file", metavar="FILE", help="the new file to write; - is standard output"),
     ),
     "discover": CommandHelp(
