@@ -25,7 +25,7 @@ PAGES = [*manual.PAGES, SYSTEMD]
 
 
 def typed() -> list[str]:
-    return [line for page in PAGES for line in shell_lines(page)]
+    return [line.strip() for page in PAGES for line in shell_lines(page)]
 
 
 def inner_commands() -> list[list[str]]:
@@ -34,7 +34,7 @@ def inner_commands() -> list[list[str]]:
     for line in typed():
         parts = line.removeprefix("$ ").replace(" > ", " ").split()
         if "parkingd-ctl" in parts:
-            command = re.split(r" [<>]|\)$", line[line.index("parkingd-ctl") :])[0]
+            command = re.split(r" [<>]|\)$|;", line[line.index("parkingd-ctl") :])[0]
             found.append(words(command)[1:])
     return found
 
@@ -64,7 +64,7 @@ def test_the_documented_shell_commands_parse(page: Path) -> None:
 
 def test_the_trial_needs_no_helm_and_ends_with_the_reset() -> None:
     lines = list(shell_lines(README))
-    assert (lines[0], lines[-2]) == ("minikube start", "minikube delete")
+    assert (lines[0], lines[-3].strip()) == ("minikube start", "minikube delete")
     assert [line for line in lines if "helm" in line] == []
 
 

@@ -78,9 +78,17 @@ class LaneProcedures(Procedures):
             super().run()
 
     def _move_to_helm(self) -> None:
+        """The cookie stays, and a second move does not delete what Helm has installed."""
+        file = self._manual.clone / OVERLAY / "cookie"
+        cookie = file.read_text()
+        file.write_text("")
+        self._manual.fail(MOVE)
+        file.write_text(cookie)
+        self._holds(3, self._cars)
         self._manual.follow(MOVE)
-        new = '--from-literal=cookie="$(openssl rand -hex 32)"'
-        self._manual.follow(INSTALL, 0, (new, f"--from-file=cookie={OVERLAY}/cookie"))
+        self._manual.follow(INSTALL)
+        self._manual.fail(MOVE)
+        assert self._exec("cat", "/etc/parkingd-cookie/cookie") == cookie.strip()
         self._holds(3, self._cars)
 
     def _real_lane(self) -> None:

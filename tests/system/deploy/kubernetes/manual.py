@@ -20,6 +20,12 @@ BLOCK_S: Final = 600.0
 LOOK_S: Final = 6.0
 """How long the dashboard runs before `q` is sent."""
 
+READER: Final = """trap 'failed=$?' ERR
+{}
+exit "${{failed:-$?}}"
+"""
+"""Like a reader's shell, this goes on after a command that fails. Its status reports that."""
+
 Section: TypeAlias = tuple[str, str]
 """A page, and a heading in it."""
 
@@ -44,12 +50,22 @@ class Manual:
 
     def follow(self, section: Section, number: int = 0, *changed: tuple[str, str]) -> str:
         """Run a block of a section, and return its output. ``changed``: the reader's edits."""
-        block = self._blocks[section][number]
         self.done.add((section, number))
+        return self.type(self._block(section, number, changed))
+
+    def fail(self, section: Section, number: int = 0, *changed: tuple[str, str]) -> str:
+        """Run a block that has to fail, and return its output."""
+        status, shown = self._run(self._block(section, number, changed))
+        assert status > 0, f"status {status}:\n{shown[-3_000:]}"
+        print(f"   it failed, as it should: {shown.strip()[-200:]!r}", flush=True)
+        return shown
+
+    def _block(self, section: Section, number: int, changed: tuple[tuple[str, str], ...]) -> str:
+        block = self._blocks[section][number]
         for there, here in changed:
             assert there in block, (there, block)
             block = block.replace(there, here)
-        return self.type(block)
+        return block
 
     def left_out(self) -> list[tuple[Section, int]]:
         """The blocks that have not been run."""
@@ -59,13 +75,18 @@ class Manual:
         return [each for each in every if each not in self.done]
 
     def type(self, commands: str) -> str:
-        """Run commands on a terminal. Raises AssertionError at the first that fails."""
+        """Run commands on a terminal. Raises AssertionError at the end if one has failed."""
+        status, shown = self._run(commands)
+        assert status == 0, f"status {status}:\n{shown[-3_000:]}"
+        return shown
+
+    def _run(self, commands: str) -> tuple[int, str]:
         for line in commands.splitlines():
             print(f"    $ {line}", flush=True)
         pid, terminal = pty.fork()
         if pid == 0:
             os.chdir(self.clone)
-            os.execvpe("bash", ["bash", "-euo", "pipefail", "-c", commands], self._environ)
+            os.execvpe("bash", ["bash", "-c", READER.format(commands)], self._environ)
         shown, began_s, looked_s = b"", time.monotonic(), 0.0
         while True:
             if select.select([terminal], [], [], 0.5)[0]:
@@ -86,9 +107,7 @@ class Manual:
                 break
         os.close(terminal)
         _, status = os.waitpid(pid, 0)
-        text = shown.decode(errors="replace").replace("\r", "")
-        assert status == 0, f"status {os.waitstatus_to_exitcode(status)}:\n{text[-3_000:]}"
-        return text
+        return os.waitstatus_to_exitcode(status), shown.decode(errors="replace").replace("\r", "")
 
 
 def sections() -> dict[Section, list[str]]:
@@ -113,5 +132,6 @@ def _copy(clone: Path) -> None:
         if (ROOT / name).is_file():
             (clone / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / name, clone / name)
-    for words in (["init", "--quiet"], ["add", "k8s"]):
+    author = ["-c", "user.name=Reader", "-c", "user.email=reader@example.org"]
+    for words in (["init", "--quiet"], ["add", "."], [*author, "commit", "--quiet", "-m", "Clone"]):
         subprocess.run(["git", *words], cwd=clone, check=True)

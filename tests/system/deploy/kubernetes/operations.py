@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
+import re
 import sqlite3
 from contextlib import closing
 from pathlib import Path
 from typing import Final
-
-import pytest
 
 from tests.support.polling import until
 from tests.system.deploy.kubernetes import programs
@@ -26,6 +25,7 @@ from tests.system.deploy.kubernetes.procedures import (
     RESET,
     ROLLOUT,
     START,
+    STATEFULSET,
     Procedures,
     assert_shown,
 )
@@ -55,6 +55,10 @@ LOOK, RESTART, UPGRADE, SCALE, BACKUP, LOSE_VOLUME, TAKE_AWAY, DRAIN, LOSE_POD =
 HELM_UPGRADE, HELM_SCALE, UNINSTALL = WITH_HELM = [
     ("helm.md", heading) for heading in ("Upgrade", "Scale", "Uninstall")
 ]
+SAVE, SAVE_BY_FILE, RESTORE, START_PODS, UNDO, DELETE_OLD, EXPORT, IMPORT = range(8)
+"""The blocks of BACKUP."""
+INTERRUPTED: Final = ("  done\n", "    false\n  done\n")
+"""Makes a restore fail after its first volume."""
 
 
 class Operations(Procedures):
@@ -64,9 +68,12 @@ class Operations(Procedures):
 
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         super().__init__(cluster, folder)
+        self._first_folder = ""
+        """Where the first restore has put the databases."""
         self.steps += (
             self._look_inside, self._restart, self._fail_to_build, self._upgrade, self._scale,
-            self._back_up, self._restore, self._lose_a_volume, self._take_away,
+            self._back_up, self._refuse_bad_backups, self._restore, self._undo_the_restore,
+            self._lose_a_volume, self._take_away,
             self._add_a_machine,
             self._stop_and_start, self._delete_the_namespace, self._reset, self._import_at_a_site,
             self._drain, self._lose_a_pod, self._strangers, self._helm_4, self._helm_3,
@@ -86,8 +93,7 @@ class Operations(Procedures):
         dockerfile = self._manual.clone / "Dockerfile"
         intact = dockerfile.read_text()
         dockerfile.write_text(f"{intact}RUN false\n")
-        with pytest.raises(AssertionError, match=r"status 1:\nerror: failed to solve\s*$"):
-            self._manual.follow(UPGRADE)
+        assert self._manual.fail(UPGRADE).strip() == "error: failed to solve"
         dockerfile.write_text(intact)
         assert self._container()["image"] == "parkingd:dev"
 
@@ -97,11 +103,14 @@ class Operations(Procedures):
 
     def _scale(self) -> None:
         self._under_load(lambda: self._manual.follow(SCALE), nodes=5)
+        self._manual.fail(SCALE, 1, ("60s", "1s"))
+        assert len(self._claims()) == 5
         self._load.resume()
         self._manual.follow(SCALE, 0, ("count: 5", "count: 3"))
         self._load.rest()
         until(lambda: len(pods()) == 3, "two pods have left", READY_S, pause_s_max=POLL_S)
         self._manual.follow(SCALE, 1)
+        self._manual.fail(SCALE, 1)
         self._holds(3, self._load.inside | self._cars)
         assert self._claims() == {f"data-parkingd-{number}" for number in range(3)}
 
@@ -110,29 +119,84 @@ class Operations(Procedures):
 
     def _back_up(self) -> None:
         self._exec("parkingd-ctl", "list", "add", "TICKET1")
-        for block in (0, 1):
+        clone = self._manual.clone
+        for block in (SAVE, SAVE_BY_FILE) * 2:
             self._manual.follow(BACKUP, block)
-            with closing(sqlite3.connect(self._manual.clone / "parkingd-0.db")) as backup:
+            with closing(sqlite3.connect(clone / "parkingd-0.db")) as backup:
                 assert backup.execute("PRAGMA integrity_check").fetchall() == [("ok",)]
                 assert backup.execute("SELECT name FROM sqlite_master").fetchall()
-        self._manual.follow(BACKUP, 3)
-        assert "ABC123" in (self._manual.clone / "cars.csv").read_text()
+        assert len(list(clone.glob("parkingd-0.db.old-*"))) == 3
+        self._manual.follow(BACKUP, EXPORT)
+        self._manual.follow(BACKUP, EXPORT)
+        saved = {name: (clone / name).read_bytes() for name in ("parkingd-0.db", "cars.csv")}
+        assert b"ABC123" in saved["cars.csv"]
+        for block in (SAVE, SAVE_BY_FILE, EXPORT):
+            self._manual.fail(BACKUP, block, ("exec parkingd-0", "exec parkingd-9"))
+        assert {name: (clone / name).read_bytes() for name in saved} == saved
 
-    def _restore(self) -> None:
-        """The backup brings back its cars, tickets and devices, and nothing that came later."""
+    def _refuse_bad_backups(self) -> None:
+        """A backup that is missing, empty or cut short stops no pod."""
         self._exec("parkingd-ctl", "track", "LATER1", "2")
         self._exec("parkingd-ctl", "list", "remove", "TICKET1")
-        self._holds(3, self._load.inside | self._cars | {"LATER1"})
-        self._manual.follow(BACKUP, 2)
+        self._exec("parkingd-ctl", "list", "add", "TICKET2")
+        before = self._incarnations()
+        file = self._manual.clone / "parkingd-0.db"
+        whole = file.read_bytes()
+        file.unlink()
+        self._manual.fail(BACKUP, RESTORE)
+        for size in (0, len(whole) // 2, len(whole) - 1):
+            file.write_bytes(whole[:size])
+            assert_shown(self._manual.fail(BACKUP, RESTORE), "not a complete backup")
+        self._manual.fail(BACKUP, START_PODS)
+        file.write_bytes(whole)
+        assert self._incarnations() == before
+        self._has_later_changes()
+
+    def _restore(self) -> None:
+        """The backup brings back its cars, tickets and devices, and nothing that came later. The
+        restore stops half-way, and is then typed twice."""
+        shown = self._manual.fail(BACKUP, RESTORE, INTERRUPTED)
+        self._first_folder = re.findall(r"before-[\d-]+", shown)[0]
+        self._manual.follow(BACKUP, RESTORE)
+        self._manual.follow(BACKUP, RESTORE)
+        self._manual.follow(BACKUP, START_PODS)
         self._holds(3, self._load.inside | self._cars)
         other = "kubectl -n parking exec parkingd-2 -- parkingd-ctl"
         assert "LATER1" not in self._manual.type(f"{other} vehicles")
         assert_shown(self._manual.type(f"{other} list\n{other} devices"), "TICKET1", "relay")
 
+    def _undo_the_restore(self) -> None:
+        """The databases that the first run has set aside have survived the later runs."""
+        assert_shown(self._manual.fail(BACKUP, UNDO), self._first_folder)
+        for _ in range(2):
+            self._manual.follow(BACKUP, UNDO, ("before-DATE-TIME", self._first_folder))
+        self._manual.follow(BACKUP, START_PODS)
+        self._has_later_changes()
+        volumes = self._minikube.provisioner.local_folder
+        assert list(volumes.glob("parking/*/before-*"))
+        for _ in range(2):
+            self._manual.follow(BACKUP, DELETE_OLD)
+        assert list(volumes.glob("parking/*/before-*")) == []
+        self._has_later_changes()
+
+    def _has_later_changes(self) -> None:
+        self._holds(3, self._load.inside | self._cars | {"LATER1"})
+        assert_shown(self._exec("parkingd-ctl", "list"), "TICKET2")
+
+    def _incarnations(self) -> list[int]:
+        return [ask(f"parkingd-{number}", "status")["incarnation"] for number in range(3)]
+
     def _lose_a_volume(self) -> None:
+        """The block refuses without another pod or the overlay, and continues after a failure."""
         before = self._volume("data-parkingd-1")
+        self._manual.fail(LOSE_VOLUME, 0, ("exec parkingd-0", "exec parkingd-9"))
+        self._manual.fail(LOSE_VOLUME, 0, (OVERLAY, "k8s/overlays/missing"))
+        assert self._volume("data-parkingd-1") == before
         self._under_load(lambda: self._manual.follow(LOSE_VOLUME))
         assert self._volume("data-parkingd-1") != before
+        self._manual.fail(LOSE_VOLUME, 0, (f"{OVERLAY}\n", "k8s/overlays/missing\n"))
+        self._under_load(lambda: self._manual.follow(LOSE_VOLUME))
+        self._has_later_changes()
 
     def _volume(self, claim: str) -> str:
         return str(self._cluster.api.ask("GET", f"{CLAIMS}/{claim}")["spec"]["volumeName"])
@@ -171,21 +235,27 @@ class Operations(Procedures):
         )
 
     def _stop_and_start(self) -> None:
-        before = ask("parkingd-0", "status")["incarnation"]
+        """When the block has ended, every node answers at the first attempt."""
+        before = self._incarnations()
         self._manual.follow(RESET)
+        assert all(new > old for old, new in zip(before, self._incarnations(), strict=True))
+        shown = self._manual.type("kubectl -n parking exec parkingd-2 -- parkingd-ctl vehicles")
+        assert_shown(shown, *self._load.inside, *self._cars)
         self._manual.follow(LANE, 1)
-        self._holds(3, self._load.inside | self._cars)
-        assert ask("parkingd-0", "status")["incarnation"] != before
 
     def _delete_the_namespace(self) -> None:
         """As the page says, this is no reset: the old cars return in a new car park."""
-        self._manual.follow(BACKUP, 3)
+        self._manual.follow(BACKUP, EXPORT)
         self._manual.type("kubectl delete namespace parking")
         self._manual.follow(START)
         self._holds(3, self._load.inside | self._cars)
 
     def _reset(self) -> None:
+        """The old car park is in the backup, also after a second attempt."""
         self._manual.follow(RESET, 1)
+        self._manual.fail(RESET, 1)
+        assert b"ABC123" in (self._manual.clone / "parkingd-0.db").read_bytes()
+        assert_shown(self._manual.type("git --no-pager stash show -p"), "dev2")
         self._start()
         assert ask("parkingd-0", "vehicles")["items"] == []
         self._manual.follow(RESET, 1)
@@ -196,7 +266,7 @@ class Operations(Procedures):
         """Every volume is lost, so only the export of the cars remains."""
         self._move_to_a_site()
         self._start()
-        self._manual.follow(BACKUP, 4)
+        self._manual.follow(BACKUP, IMPORT)
         self._holds(3, self._load.inside | self._cars)
 
     def _drain(self) -> None:
@@ -233,10 +303,23 @@ class Operations(Procedures):
     def _helm_4(self) -> None:
         """On the volumes that kustomize has left."""
         self._helm("helm4")
+        self._restore_five_pods()
+        self._uninstall()
+
+    def _restore_five_pods(self) -> None:
+        """The number of pods survives a restore that has stopped half-way."""
+        self._manual.follow(BACKUP, SAVE)
+        self._manual.fail(BACKUP, RESTORE, INTERRUPTED)
+        self._manual.follow(BACKUP, RESTORE)
+        self._manual.follow(BACKUP, START_PODS)
+        self._holds(5, self._load.inside | self._cars)
+        self._manual.follow(HELM_SCALE, 0, ("replicaCount=5", "replicaCount=4 --force-conflicts"))
+        assert self._cluster.api.ask("GET", STATEFULSET)["spec"]["replicas"] == 4
 
     def _helm_3(self) -> None:
         """On the volumes that Helm 4 has left."""
         self._helm("helm3")
+        self._uninstall()
 
     def _helm(self, version: str) -> None:
         self._manual.use(programs.FOLDER / version / "bin")
@@ -247,5 +330,7 @@ class Operations(Procedures):
         self._under_load(lambda: self._manual.follow(HELM_UPGRADE))
         assert self._container()["image"] == "parkingd:dev2"
         self._under_load(lambda: self._manual.follow(HELM_SCALE), nodes=5)
+
+    def _uninstall(self) -> None:
         self._manual.follow(UNINSTALL)
         self._manual.type("kubectl -n parking delete secret parkingd-cookie")

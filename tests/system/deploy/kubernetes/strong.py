@@ -11,6 +11,7 @@ from tests.system.deploy.kubernetes.cluster import Cluster
 from tests.system.deploy.kubernetes.load import ask
 from tests.system.deploy.kubernetes.procedures import (
     LANE,
+    OVERLAY,
     PODS,
     PULSE,
     READY_S,
@@ -38,13 +39,22 @@ class StrongProcedures(Procedures):
         )  # fmt: skip
 
     def _change_the_mode(self) -> None:
+        """A failed export deletes nothing, and a second attempt spoils no file."""
+        self._exec("parkingd-ctl", "list", "add", "TICKET1")
+        self._manual.fail(SAVE, 0, ("devices export", "devices export --name missing"))
+        self._holds(3, self._cars)
         self._manual.follow(SAVE)
+        self._manual.fail(SAVE)
         self._manual.follow(START)
         self._start()
         assert_shown(self._manual.follow(START, 1), "majority")
         assert ask("parkingd-0", "status")["majority"]["heard"]
         self._manual.follow(START, 2)
+        self._manual.follow(START, 2)
+        (self._manual.clone / "devices.toml").write_text("")
+        self._manual.fail(START, 2)
         self._holds(3, self._cars)
+        assert "TICKET1" in self._exec("parkingd-ctl", "list")
         assert "relay:8081" in self._exec("parkingd-ctl", "devices", "export")
 
     def _use_the_lane(self) -> None:
@@ -66,8 +76,12 @@ class StrongProcedures(Procedures):
         self._manual.type(f"kubectl -n parking delete pod {MEMBER}")
         until(self._is_refused, f"{MEMBER} is refused", READY_S, pause_s_max=POLL_S)
         others = self._other_members()
+        self._manual.fail(LOSE_VOLUME, 0, ("exec parkingd-etcd-2", f"exec {MEMBER}"))
+        assert self._is_refused()
+        self._manual.fail(LOSE_VOLUME, 0, (f"{OVERLAY}\n", "k8s/overlays/missing\n"))
         self._manual.follow(LOSE_VOLUME)
         self._is_whole()
+        self._under_load(lambda: self._manual.follow(LOSE_VOLUME))
         assert self._other_members() == others
 
     def _other_members(self) -> set[str]:
