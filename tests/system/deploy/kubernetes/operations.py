@@ -192,11 +192,18 @@ class Operations(Procedures):
         self._manual.fail(LOSE_VOLUME, 0, ("exec parkingd-0", "exec parkingd-9"))
         self._manual.fail(LOSE_VOLUME, 0, (OVERLAY, "k8s/overlays/missing"))
         assert self._volume("data-parkingd-1") == before
-        self._under_load(lambda: self._manual.follow(LOSE_VOLUME))
-        assert self._volume("data-parkingd-1") != before
+        self._load.resume()
         self._manual.fail(LOSE_VOLUME, 0, (f"{OVERLAY}\n", "k8s/overlays/missing\n"))
+        self._manual.follow(LOSE_VOLUME)
+        self._is_whole()
+        assert self._volume("data-parkingd-1") != before
+        until(self._has_replaced_all_pods, "the others have restarted", READY_S, pause_s_max=POLL_S)
         self._under_load(lambda: self._manual.follow(LOSE_VOLUME))
         self._has_later_changes()
+
+    def _has_replaced_all_pods(self) -> bool:
+        status = self._cluster.api.ask("GET", STATEFULSET)["status"]
+        return bool(status.get("updatedReplicas") == status.get("availableReplicas") == 3)
 
     def _volume(self, claim: str) -> str:
         return str(self._cluster.api.ask("GET", f"{CLAIMS}/{claim}")["spec"]["volumeName"])
