@@ -14,17 +14,12 @@ from typing import Final, TypeAlias
 
 from tests import ROOT
 from tests.support.markdown import FENCE, text_of
+from tests.support.reader_shell import as_typed
 
 PAGES: Final = sorted((ROOT / "k8s").glob("*.md"))
 BLOCK_S: Final = 600.0
 LOOK_S: Final = 6.0
 """How long the dashboard runs before `q` is sent."""
-
-READER: Final = """trap 'failed=$?' ERR
-{}
-exit "${{failed:-$?}}"
-"""
-"""Like a reader's shell, this goes on after a command that fails. Its status reports that."""
 
 Section: TypeAlias = tuple[str, str]
 """A page, and a heading in it."""
@@ -86,7 +81,7 @@ class Manual:
         pid, terminal = pty.fork()
         if pid == 0:
             os.chdir(self.clone)
-            os.execvpe("bash", ["bash", "-c", READER.format(commands)], self._environ)
+            os.execvpe("bash", ["bash", "-c", as_typed(commands)], self._environ)
         shown, began_s, looked_s = b"", time.monotonic(), 0.0
         while True:
             if select.select([terminal], [], [], 0.5)[0]:
