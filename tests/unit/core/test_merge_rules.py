@@ -11,7 +11,10 @@ from random import Random
 import pytest
 
 from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
+from parkingd.core.events.kinds import Enter, Setting
+from parkingd.core.lot.registers import CLOSED, gate_key
 from parkingd.core.lot.timetables import SiteTime
+from parkingd.core.state.merge_notes import weight_of
 from parkingd.protocol.api.commands import SetMode, SetSpaces
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 from tests.support.merge_situations import (
@@ -28,11 +31,20 @@ from tests.support.merge_situations import (
     tried,
     warned,
 )
+from tests.support.sites import sites
 
 # --- the situations ------------------------------------------------------------------------------
 
 
 # --- what wins -----------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("body", [Enter("KA1", 1, None), Setting(gate_key(1), CLOSED, None)])
+def test_a_lot_is_in_use_from_its_first_car_or_typed_setting(body) -> None:
+    (a,) = sites(1)
+    assert not weight_of(a.state, a.state.context).is_used
+    a.mint(body)
+    assert weight_of(a.state, a.state.context).is_used
 
 
 @pytest.mark.slow

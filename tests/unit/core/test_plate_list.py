@@ -72,7 +72,9 @@ def test_the_list_has_no_checksum_while_an_erasure_is_ahead_of_the_clock():
     a, b = sites(2, skews=(100_000, 0))
     b.state.clock.limit(START_MS)
     b.take(erasure := erase(a, "KA1"))
+    allow(b, "KA1")
     assert b.state.list_checksum() is None
     b.state.erasures.finish(erasure.time)
+    assert not b.state.plate_list.entries
     b.state.erasures.extend(erasure.time)
     assert b.state.list_checksum() == a.state.list_checksum() == 0

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from parkingd.core.events.kinds import Removal
+from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.events.kinds import Removal, Setting, Unknown
 from parkingd.core.time.causal import CausalContext
 from tests.support.sites import Site, dot, dots, sites
 
@@ -194,3 +195,19 @@ def test_a_snapshot_brings_the_request_of_a_stay_that_was_covered_early() -> Non
     c.take(a.enter())
     c.join_snapshot(b.snapshot())
     assert c.state.stays.request_effect(request) == a.state.stays.request_effect(request)
+
+
+def test_a_snapshot_does_not_bring_back_an_erased_plate() -> None:
+    a, b = sites(2)
+    a.enter("P")
+    b.mint(Setting(erasure_register(erased_key("P")), 1, None))
+    b.join_snapshot(a.snapshot())
+    assert [it.plate for it in b.state.stays.all_stays()] == [erased_key("P")]
+
+
+def test_an_event_of_an_unknown_kind_is_kept_although_it_was_covered_early() -> None:
+    a, b = sites(2)
+    unknown = a.mint(Unknown(99, b"packed"))
+    b.take(a.mint(Removal("P", None, (dot(unknown),))))
+    b.join_snapshot(a.snapshot())
+    assert set(b.state.unknown.events) == dots(unknown)

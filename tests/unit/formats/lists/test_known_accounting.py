@@ -48,6 +48,28 @@ def test_one_known_word_does_not_make_its_column_understood(name, known_word, wo
 def test_a_group_is_in_doubt_only_beside_a_word_that_allows():
     assert doubts("Plate,Type\nA1,allowed\nA2,resting") == {"Type": ["resting"]}
     assert doubts("Plate,Type\nA1,Staff\nA2,resting") == {}
+    assert doubts("Plate,Note\nA1,allow\nA2,resting") == {}
+
+
+@pytest.mark.parametrize(
+    ("cells", "in_doubt"),
+    [
+        ("AB12CDE FG34HIJ", ""),
+        ("4711007 4711007", ""),
+        ("17 18", ""),
+        ("17 17", "17"),
+        ("1 0", "1 0"),
+    ],
+)
+def test_a_few_values_are_in_doubt_unless_they_look_like_identifiers(cells, in_doubt):
+    text = "Plate,Xyz\nA1,{}\nA2,{}".format(*cells.split())
+    assert doubts(text).get("Xyz", []) == in_doubt.split()
+
+
+def test_many_values_are_in_doubt_beside_a_word_that_allows():
+    cells = [f"Firm {chr(65 + n)}" for n in range(20)]
+    rows = (f"A{n},{it}" for n, it in enumerate([*cells, "allow"]))
+    assert doubts("\n".join(("Plate,Xyz", *rows))) == {"Xyz": cells[:12]}
 
 
 def test_a_taught_word_does_not_make_its_column_understood():

@@ -35,6 +35,25 @@ def test_a_flag_does_not_unblock_what_the_header_says_is_blocked() -> None:
     assert denials("Plate,Blocked\nA1,yes", words=("yes=allow",)) == [True]
 
 
+def test_a_flag_may_ignore_what_the_header_says_is_blocked() -> None:
+    file = known("Plate,Blocked\nA1,yes\nA2,no", words=("yes=ignore",))
+    assert [it.plate for it in file.ignored] == ["A1"]
+
+
+def test_a_word_that_is_explained_for_one_column_allows_in_another_too() -> None:
+    text = "Plate,Status,Group\nA1,xyz,\nA2,,xyz"
+    assert denials(text, words=("xyz=allow",)) == [False, False]
+
+
+def test_an_ignored_row_has_the_group_of_its_cell() -> None:
+    file = known("Plate,Group,Status\nA1,hotel,xyz", words=("xyz=ignore",))
+    assert [it.group for it in file.ignored] == ["hotel"]
+
+
+def test_the_word_of_a_row_without_a_car_needs_no_explanation() -> None:
+    assert [it.line for it in known("Plate,Status\nA1,allow\n,xyz").rows] == [2, 3]
+
+
 def test_a_flag_may_unblock_a_word_in_a_column_that_the_user_has_chosen() -> None:
     text = "Plate,Xyz\nA1,yes\nA2,x"
     assert denials(text, "blocked=Xyz", words=("x=allow",)) == [True, False]

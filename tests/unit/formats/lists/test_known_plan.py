@@ -12,7 +12,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.time.zones import zone_name
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import period_item
-from parkingd.formats.lists import known_plan
+from parkingd.formats.lists import known_plan, known_removals
 from parkingd.formats.lists.known_plan import ImportPlan
 from parkingd.formats.lists.records import BadRow, SkippedRow
 from parkingd.system.time_zones import stored_zone
@@ -23,18 +23,23 @@ LOCAL_ZONE = zone_name(stored_zone("", os.environ))
 SEASON = Ticket(False, END_MS, "season", "bay 12", None, "sat", "", "Japan", "P17", "Flat 12")
 RENEWAL = SEASON._replace(from_ms=END_MS, until_ms=NEXT_END_MS, reason="bay 13")
 BLOCK = Ticket(True, group="season")
+PAYMENTS = ("paid=allow", "overdue=deny")
 NONE = ([], [])
 """No early and no late removal."""
 
 
 def planned(
-    text: str, replaced: str | None = None, *columns: str, **listed: list[Ticket]
+    text: str,
+    replaced: str | None = None,
+    *columns: str,
+    words: tuple[str, ...] = (),
+    **listed: list[Ticket],
 ) -> ImportPlan:
     entries = [
         {"plate": plate, **period_item(first), "later": list(map(period_item, later))}
         for plate, (first, *later) in listed.items()
     ]
-    return ImportPlan(known(text, *columns), entries, NOW_MS, replaced)
+    return ImportPlan(known(text, *columns, words=words), entries, NOW_MS, replaced)
 
 
 @pytest.mark.parametrize(
@@ -210,6 +215,49 @@ def test_a_later_row_does_not_end_the_denial_of_another_row_without_saying_so() 
     assert [it.after for it in plan.writes] == [[Ticket(True, block_source=EXPLICIT)]]
 
 
+@pytest.mark.parametrize(
+    ("block", "until", "word", "lines"),
+    [
+        ("stolen", "", "paid", [2]),
+        ("stolen", "", "allow", [2, 3]),
+        ("overdue", "", "paid", [2, 3]),
+        ("stolen", "2026-12-31", "paid", [2, 3]),
+    ],
+)
+def test_a_flags_word_does_not_cut_the_explicit_block_of_another_row_short(
+    block: str, until: str, word: str, lines: list[int]
+) -> None:
+    text = f"plate,status,from,until\nA1,{block},,{until}\nA1,{word},2027-01-01,"
+    assert [it.lines for it in planned(text, words=PAYMENTS).writes] == [lines]
+
+
+def test_a_flags_word_applies_beside_a_row_that_allows_another_spelling() -> None:
+    plan = planned("plate,region,status\nA1,D,paid\nA1,,allow", words=("paid=allow",))
+    assert (len(plan.writes), plan.warnings) == (2, [])
+
+
+@pytest.mark.parametrize(
+    ("cell", "columns", "words"), [("paid", (), PAYMENTS), ("no", ("blocked=status",), ())]
+)
+def test_a_flags_word_lifts_a_block_without_a_source_if_a_flag_could_have_set_it(
+    cell: str, columns: tuple[str, ...], words: tuple[str, ...]
+) -> None:
+    plan = planned(f"plate,status\nA1,{cell}", None, *columns, words=words, A1=[BLOCK])
+    assert plan.writes[0].after == [Ticket(group="season")]
+
+
+def test_a_row_with_only_an_end_makes_no_ticket_of_a_block_that_has_just_expired() -> None:
+    before = [BLOCK._replace(until_ms=NOW_MS), RENEWAL]
+    assert planned("plate,access,until\nA1,allow,2027-12-31", A1=before).writes[0].after == [
+        RENEWAL
+    ]
+
+
+def test_several_periods_are_sent_in_the_long_form_and_a_single_one_in_the_short_form() -> None:
+    plan = planned("plate,from,until\nA1,,2026-12-31\nA1,2027-02-01,\nA2,,")
+    assert [list(map(len, plan.rows_of(it))) for it in plan.writes] == [[12, 12], [6]]
+
+
 def test_the_order_of_a_plates_rows_does_not_matter() -> None:
     first, second = "A1,2026-09-01,2026-09-30", "A1,2027-01-01,2027-12-31"
     for rows in ((first, second), (second, first)):
@@ -230,6 +278,12 @@ def test_new_days_keep_the_zone_of_hours_that_the_file_does_not_mention() -> Non
     assert after == before._replace(days="sun")
 
 
+def test_new_hours_are_in_local_time() -> None:
+    before = SEASON._replace(hours="08:00-12:00")
+    (after,) = planned("plate,hours\nA1,9-17", A1=[before]).writes[0].after
+    assert after == before._replace(hours="09:00-17:00", zone=LOCAL_ZONE)
+
+
 def test_the_entry_that_expired_first_gives_way(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(known_plan, "LISTED_MAX", 40)
     listed = {f"A{n}": [Ticket(until_ms=NOW_MS - n)] for n in range(40)}
@@ -240,6 +294,26 @@ def test_a_removed_plate_makes_room_for_a_new_one(monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(known_plan, "LISTED_MAX", 1)
     plan = planned("plate,group\nB1,season", "season", A1=[SEASON])
     assert ([it.plate for it in plan.writes], plan.left_out) == (["B1"], [])
+
+
+def test_a_block_that_does_not_fit_stops_no_removal(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_plan, "LISTED_MAX", 1)
+    plan = planned("plate,group,access\nB1,season,allow\nB2,,deny", "season", A1=[SEASON])
+    assert (list(plan.dropped), [it.line for it in plan.left_out]) == (["A1"], [3])
+
+
+def test_periods_that_stay_do_not_count_twice_towards_an_early_removal(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(known_removals, "ALL_PERIODS_MAX", 3)
+    plan = planned("plate,group,note\nA1,season,bay 2", "season", A1=[SEASON], A2=[SEASON])
+    assert plan.removals == ([], [("A2", None, False)])
+
+
+def test_a_repeated_period_takes_no_room(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(known_plan, "ALL_PERIODS_MAX", 2)
+    text = "plate,from,until\nA1,,2026-12-31\nB1,,2026-12-31\nB1,2027-02-01,"
+    assert planned(text, A1=[SEASON]).left_out == []
 
 
 def test_holders_whose_tickets_have_expired_have_lost_no_cars() -> None:

@@ -219,6 +219,18 @@ def test_an_export_keeps_an_explicit_block_that_follows_an_equal_one_of_a_flags_
     assert desk.days() == "sssXXXXXX"
 
 
+def test_an_export_that_is_imported_with_deny_makes_its_blocks_explicit(desk):
+    desk.say("overdue", **PAYMENTS)
+    desk.node.send("command", desk.export()._replace(deny=True))
+    desk.say("paid", **PAYMENTS)
+    assert desk.days() == "XXXXXXXXX"
+
+
+def test_an_export_repeats_no_warning_about_an_end_far_ahead(desk):
+    assert "end_far_ahead" in desk.load("plate,until\nKA314,2570-12-31")[1]
+    assert "end_far_ahead" not in desk.load(desk.export().text)[1]
+
+
 def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
     text = "plate,status\nKA314,{}\nMU907,confirmed"
     desk.load(text.format("confirmed"), group="hotel", **HOTEL)
