@@ -17,7 +17,6 @@ from parkingd.core.events.erased import (
     erased_record,
     erasure_register,
     is_entry_erased,
-    is_erased,
 )
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.events.records import Listed, Record
@@ -73,14 +72,15 @@ class Erasures:
         return register is not None and register.time > now
 
     def note_listing(self, plate: str) -> None:
-        """Note a change to the list, whose plate may be an erased key that has no register yet."""
-        if is_erased(plate) and plate not in self._stays.erased:
+        """Note a change to the list, whose plate may be an erased key that has no register yet.
+        `Stays.note_erased_keys` must have seen the plate."""
+        if plate in self._stays.unregistered:
             self._awaited.add(plate)
 
     @property
     def is_any_pending(self) -> bool:
         """Whether an erasure is capped, or its register has not arrived."""
-        return bool(self._capped or self._awaited.difference(self._stays.erased))
+        return bool(self._capped or self._awaited & self._stays.unregistered)
 
     def erased_form(self, record: Record) -> Record | None:
         """Apply the known erasures to a record; None for a list entry that they remove."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key, erasure_register
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_NONE, Listing, Setting
 from parkingd.core.events.terms import Booking, Terms
 from parkingd.core.plates.normalization import REGION_MARK
@@ -78,3 +78,15 @@ def test_the_list_has_no_checksum_while_an_erasure_is_ahead_of_the_clock():
     assert not b.state.plate_list.entries
     b.state.erasures.extend(erasure.time)
     assert b.state.list_checksum() == a.state.list_checksum() == 0
+
+
+def test_the_list_has_no_checksum_while_an_erased_entry_awaits_its_erasure():
+    """B and C have the same events, but C got the entry from a log without the plate."""
+    a, b, c = sites(3)
+    b.take(entry := allow(a, "KA1"))
+    c.take(erased_event(entry, ALL_PLATES))
+    assert b.state.context == c.state.context
+    assert b.state.list_checksum()
+    assert c.state.list_checksum() is None
+    erasure = erase(a, "KA1")
+    assert b.take(erasure).state.list_checksum() == c.take(erasure).state.list_checksum() == 0
