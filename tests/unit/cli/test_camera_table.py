@@ -78,3 +78,7 @@ def test_both_forms_show_how_a_camera_reads_and_what_was_ignored() -> None:
     ]
     details = set(camera_details(listed(NORTH | day)))
     assert {f"last day    {shares}", f"ignored     {why}: it stands"} <= details
+
+
+def test_the_details_of_a_camera_without_a_heartbeat_show_none() -> None:
+    assert "heartbeat   -" in camera_details(listed(WAITING))

@@ -21,6 +21,7 @@ from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.demo import local_cluster
 from parkingd.cli.demo.local_cluster import LocalCluster
 from parkingd.system.exit_signals import EXIT_SIGNALS, exit_on_termination
+from tests.support.polling import TIMEOUT_S
 
 
 @pytest.fixture(autouse=True)
@@ -84,6 +85,14 @@ def test_a_signal_at_any_point_of_a_hook_ends_the_watch_and_is_no_failure(childr
             assert_reaped(children)
     assert {("_wait", "c_return", "acquire"), ("__del__", "call", None)} <= tried
     assert hook.failures == 0
+
+
+def test_a_signal_ends_a_hook_that_is_still_running(tmp_path):
+    script = f"kill -TERM $PPID; sleep {TIMEOUT_S} && touch {tmp_path / 'finished'}"
+    hook = Hook(["sh", "-c", script], 2 * TIMEOUT_S, os.environ, lambda *_: None)
+    with exit_on_termination(), pytest.raises(SystemExit):
+        hook.run({"seq": 1})
+    assert not (tmp_path / "finished").exists()
 
 
 def test_an_ignored_signal_does_not_end_a_hook():

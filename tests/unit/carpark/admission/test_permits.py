@@ -196,12 +196,33 @@ def test_a_second_reading_of_an_unlisted_car_is_not_called_a_near_match(kind: ty
         assert "listed" not in str(a.ask(kind("AB123O", 1, bytes(16)), type(first)).warnings)
 
 
-def test_the_retry_of_a_track_hides_its_near_match_from_a_lane_after_the_list_is_emptied() -> None:
+@pytest.mark.parametrize("text", ["AB1237", "AB123O"])
+def test_the_retry_of_a_track_hides_its_near_match_from_a_lane_after_the_list_is_emptied(
+    text: str,
+) -> None:
     (a,) = lot_with("a", nearmatch="on")
     put(a, "AB1230")
-    a.track("AB1237", bytes(16))
+    a.track(text, bytes(16))
     a.ask(UnlistPlate("AB1230"), Change)
-    assert "AB1230" not in seen_by_a_lane(a.ask(Track("AB1237", 1, bytes(16)), Entry))
+    assert "AB1230" not in seen_by_a_lane(a.ask(Track(text, 1, bytes(16)), Entry))
+
+
+def test_the_car_in_the_last_reserved_space_is_admitted_when_it_is_read_again() -> None:
+    (a,) = lot_with("a", reread=30, spaces=1)
+    a.ask(SetGroupSpaces("staff", 1, None), Change)
+    put(a, "AB1230", group="staff")
+    assert [enter(a, "AB1230").reason for _ in range(2)] == ["ok", "ok"]
+
+
+@pytest.mark.parametrize("text", ["AB1230", "AB1237"])
+def test_the_id_of_an_entry_cannot_be_reused_for_another_reading_of_an_unlisted_plate(
+    text: str,
+) -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    put(a, "AB1230")
+    enter(a, text, request=bytes(16))
+    a.ask(UnlistPlate("AB1230"), Change)
+    assert a.ask(AskToEnter("AB1234", 1, bytes(16)), Failure).code == ErrorCode.REQUEST_REUSED
 
 
 def test_the_retry_of_an_exit_keeps_its_near_match_after_the_setting_is_off() -> None:

@@ -9,6 +9,7 @@ import pytest
 from parkingd.protocol.api.commands import (
     AskToEnter,
     DismissDriver,
+    ForgetPlate,
     LetIn,
     PulseGate,
     RecordExit,
@@ -218,3 +219,12 @@ def test_three_late_decisions_raise_a_warning_that_blames_no_relay() -> None:
         a.ask(PulseGate(1, None), Change)
         relay.stage.pass_ms(10_000)
     assert status(a).warning_codes == ("openings_late",)
+
+
+def test_a_failed_opening_does_not_name_a_plate_that_was_erased_meanwhile() -> None:
+    relay, (a,) = lane("a")
+    a.on_order = None
+    a.submit(EXIT)
+    a.submit(ForgetPlate("KAPI314", 0))
+    relay.stage.pass_ms(8_000)
+    assert [it.plate for it in a.lines("barrier_failed")] == [None]

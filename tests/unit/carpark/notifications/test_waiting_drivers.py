@@ -8,7 +8,7 @@ import pytest
 
 from parkingd.carpark.notifications.channel import BURST, Delivery
 from parkingd.carpark.notifications.sent_drivers import SentDrivers
-from parkingd.carpark.notifications.waiting_drivers import STRANGERS_MAX
+from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX
 from parkingd.core.lot.recipients import NOTIFY, recipients_in
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Notify
@@ -162,11 +162,12 @@ def test_an_action_at_the_gate_ends_the_wait_behind_a_passing_car(end) -> None:
     assert site.within(40) == []
 
 
-def test_two_drivers_of_one_gate_cause_a_message_each() -> None:
+@pytest.mark.parametrize("after_s", [0, 5])
+def test_two_drivers_of_one_gate_cause_a_message_each(after_s) -> None:
     site = Unattended()
     site.do("list_add", plate="DEBT123", access="deny")
     site.read(IN, "DEBT123")
-    site.read(IN, MISREAD, 5)
+    site.read(IN, MISREAD, after_s)
     assert len(site.within(40)) == 2
 
 
@@ -198,6 +199,15 @@ def test_the_second_reading_of_a_car_that_has_entered_is_no_waiting_driver(first
     assert denial.decision == "denied"
     assert site.within(40) == []
     assert site.is_shown_as_entered(denial.plate) == [True, True]
+
+
+def test_a_denied_car_that_has_entered_at_another_gate_is_shown_as_entered() -> None:
+    site = WithTags("a")
+    site.present("ZZ9999")
+    assert site.is_shown_as_entered("ZZ9999") == [False]
+    site.within(1)
+    site.do("let_in", plate="ZZ9999", gate=1)
+    assert site.is_shown_as_entered("ZZ9999") == [True]
 
 
 @pytest.mark.parametrize("again_s", [8, 30])
@@ -291,6 +301,23 @@ def test_a_similar_plate_is_a_strangers_retry_only_without_a_car_between(between
         site.read(IN, plate, 20)
         site.within(20)
     assert len(site.sent) == STRANGERS_MAX + count
+
+
+def test_the_same_plate_after_a_long_pause_causes_a_new_message() -> None:
+    site = Unattended("a")
+    for count, after_s in enumerate((0, SAME_PLATE_MS / 1_000), 1):
+        site.read(IN, MISREAD, after_s)
+        assert len(site.within(18)) == count
+
+
+@pytest.mark.parametrize("plate", ["DEBT123", MISREAD])
+def test_the_limit_on_strangers_spares_a_listed_plate_and_one_like_it(plate) -> None:
+    site = Unattended("a")
+    site.do("list_add", plate="DEBT123", access="deny")
+    for each in ("CC2222", "DD3333", "EE4444", plate):
+        site.read(IN, each, 20)
+        site.within(18)
+    assert len(site.sent) == STRANGERS_MAX + 1
 
 
 def test_the_limit_on_bursts_delays_no_driver() -> None:

@@ -7,8 +7,10 @@ import pytest
 from parkingd.core.lot.hand_count import HandCount
 from parkingd.protocol.api.commands import (
     AskToEnter,
+    BackOut,
     ReadLot,
     ReadSettings,
+    RecordExit,
     Remove,
     SetInside,
     SetRule,
@@ -127,6 +129,19 @@ def test_a_settled_exit_returns_the_unlisted_car(stage, pair):
     assert counts(stage, *pair) == (5, 4)
     a.ask(Remove("KAPI314", None, None, exit=misread), Change)
     assert counts(stage, *pair) == (5, 3)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pair", ["listed"], indirect=True)
+@pytest.mark.parametrize(("plate", "counted", "after"), [(PLATES[0], 1, 2), ("ZZ999", 6, 6)])
+def test_a_car_that_backs_out_of_the_exit_is_counted_once(stage, pair, plate, counted, after):
+    """The listed car has left before the count, and the unlisted car after it."""
+    a, _ = pair
+    steps = [RecordExit(plate, 1, b"r" * 16), SetInside(counted, None)]
+    for command in (*(steps if plate in PLATES else steps[::-1]), BackOut(plate, 1, None)):
+        a.submit(command)
+        stage.pass_ms(100)
+    assert counts(stage, *pair) == (after, 4)
 
 
 @pytest.mark.slow

@@ -226,16 +226,38 @@ def test_no_sequence_of_writes_takes_access_or_lifts_a_block_in_silence(seed):
         assert len(plates.entries) == len(plates.periods(PLATE, a.now.wall_ms))
 
 
-def test_the_entry_that_expired_first_gives_way(monkeypatch):
+@pytest.mark.parametrize("first", ["OLD0", "OLD9"])
+def test_the_entry_that_expired_first_gives_way(first, monkeypatch):
     monkeypatch.setattr("parkingd.carpark.operator.list_writes.LISTED_MAX", 3)
     (a,) = lot_with("a")
-    for plate, end in (("OLD1", -1), ("OLD9", -9), (PLATE, 20)):
+    for plate, end in (("OLD1", -1), (first, -9), (PLATE, 20)):
         add(a, end=end, plate=plate)
     assert codes(add(a, 30, 385)) == ["earlier_kept"]
-    assert add(a, plate="NEW1").warnings[0].endswith("were removed: OLD9")
+    assert add(a, plate="NEW1").warnings[0].endswith(f"were removed: {first}")
     done = a.ask(ListPlates((ListRow(1, "NEW2"), ListRow(2, "OLD1"))), ImportResult)
     assert [it.line for it in done.failed] == [1]
     assert [it["plate"] for it in items(a)] == [PLATE, "NEW1", "OLD1"]
+
+
+@pytest.mark.parametrize("skew_ms", [0, 3_600_000])
+def test_a_later_period_rewrites_the_present_one_only_if_a_fast_clock_has_stamped_it(skew_ms):
+    (a,) = lot_with("a")
+    a.skew_ms = skew_ms
+    add(a, end=20, group="a")
+    a.skew_ms = 0
+    a.stage.pass_ms(100)
+    (before,) = items(a)
+    add(a, 30, 385, group="b")
+    assert (items(a)[0]["time"] != before["time"]) == bool(skew_ms)
+    assert groups_on(a, 1, 31) == ["a", "b"]
+
+
+def test_the_list_shows_the_source_of_a_block_in_a_later_period():
+    (a,) = lot_with("a")
+    add(a, end=20)
+    add(a, 30, 40, access="deny")
+    (item,) = items(a)
+    assert [it.get("block_source") for it in (item, *item["later"])] == [None, "explicit"]
 
 
 def test_forget_erases_every_period():

@@ -88,6 +88,21 @@ def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) 
 
 
 @pytest.mark.slow
+def test_a_slow_clock_does_not_protect_a_stay_that_it_cannot_have_stamped() -> None:
+    """One stay has the time of its row, and the other is later than the slow clock."""
+    stage = Stage()
+    a, _, _ = with_a_slow_stay(stage, was_member=False)
+    stage.pass_ms(3_000)
+    now_ms = wall_ms(stage)
+    a.ask(ImportRows((ImportRow(1, "KB1", 1, now_ms - 2 * HOUR_MS, b"1" * 16),)), ImportResult)
+    a.ask(Track("KC1", 1, b"2" * 16, now_ms - 60_000), Entry)
+    for plate in ("KB1", "KC1"):
+        row = ImportRow(1, plate, 1, now_ms - 20_000, plate.encode().ljust(16))
+        a.ask(ImportRows((row,)), ImportResult)
+        assert len(a.shown(plate)) == 1, plate
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["imported entry", "imported exit", "imported visit"])
 def test_an_import_spares_a_late_entry_that_a_slow_cluster_time_hides(kind: str) -> None:
     """The last exit of the car has the right time, which lies in the future for both nodes."""

@@ -7,7 +7,7 @@ import pytest
 from parkingd.carpark.readings.imports import BATCH_GAP_MS
 from parkingd.core.events.records import stay_since_ms
 from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
-from parkingd.protocol.api.commands import Correct, ImportRows, Remove
+from parkingd.protocol.api.commands import BackOut, Correct, ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.outcomes import Change, ImportResult, SkippedRows
@@ -199,3 +199,29 @@ def test_a_completed_stay_has_one_entry_whatever_else_is_known_of_its_car(log: L
     found = passages(log, [LeftRow(1, it, 1, log.start_ms, log.start_ms + 60_000) for it in plates])
     assert [second for second, is_exit, _ in found if not is_exit] == [0, 0, 0, 3, 900]
     assert log.seconds() == [900]
+
+
+@pytest.mark.parametrize(("came_s", "entries"), [(0, 2), (895, 1)])
+def test_a_row_of_a_whole_stay_records_its_entry_unless_that_entry_is_known(
+    log: Log, came_s: int, entries: int
+) -> None:
+    log.run(f"+KA1@{came_s}")
+    visit = ImportRow(1, "KA1", 1, log.start_ms + 900_000, b"r" * 16, log.start_ms + 960_000)
+    log.box.ask(ImportRows((visit,)), ImportResult)
+    assert sum(ENTRIES.get(it.type, 0) for it in log.box.lines()) == entries
+    assert log.seconds() == []
+
+
+def test_a_row_from_before_the_restoration_of_a_stay_is_skipped(log: Log) -> None:
+    log.run("+KA1@0")
+    log.box.track("KA1", b"r" * 16)
+    log.box.ask(BackOut("KA1", 1, None), Change)
+    assert log.run("+KA1@900").skipped == 1
+    assert log.seconds() == [0]
+
+
+@pytest.mark.parametrize("came_s", [0, 7_200], ids=["past", "future"])
+def test_an_entry_row_is_skipped_because_of_an_unmatched_exit(log: Log, came_s: int) -> None:
+    log.box.exit("KA1", b"r" * 16)
+    (skipped,) = log.run(f"+KA1@{came_s}").skipped_rows
+    assert skipped.reason == "the car has a recorded exit at that time or later"

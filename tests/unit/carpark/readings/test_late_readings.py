@@ -112,6 +112,7 @@ def test_the_restamped_time_orders_a_future_exit_against_a_late_entry(is_exit_la
     stage.heal()
     wait_until(stage, lambda: has_received(a, left))
     came = a.ask(Track("KA1", 1, REQUEST, asked_ms=asked_ms), Entry, wait_ms=0)
+    assert came.warnings == (), "a future exit does not show that the car has left since"
     b.skew_ms = 0
     stage.pass_ms(15_000)
     assert a.shown("KA1") == b.shown("KA1") == (set() if is_exit_later else {came.dot})

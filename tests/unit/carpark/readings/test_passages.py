@@ -9,10 +9,12 @@ import pytest
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS
 from parkingd.core.events.records import stay_since_ms
 from parkingd.protocol.api.command_parsing import parse_command
+from parkingd.protocol.api.commands import Correct, RecordExit, Remove, Track
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from parkingd.protocol.api.other_plates import same_car, withhold
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit
 from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.wire.messages import Earlier
 from tests.support.scripted import Box, Stage
 
 _requests = count(1)
@@ -215,6 +217,7 @@ def test_distant_legs_are_one_car_if_the_legs_between_them_have_similar_plates_t
 
 def test_an_id_that_returns_later_with_another_plate_is_a_new_car(pair: tuple[Box, Box]) -> None:
     a, b = pair
+    send(a, "exit", "XY22", gate=2)  # An earlier visit does not connect the two plates.
     send(a, "track", "KA1", "7", time_ms=a.now.wall_ms - PASSAGE_MS - 1, revision=9)
     send(b, "track", "XY22", "7", revision=1)
     send(a, "track", "XY23", "7", revision=2)
@@ -258,7 +261,9 @@ def test_unreadable_readings_of_a_waiting_car_are_one_car(lot: list[Box]) -> Non
     assert enter(a, "unknown") == ("ok",)
     for box, passage in ((b, None), (a, "7")):
         a.stage.pass_ms(2_000)
-        assert enter(box, "unknown", passage)[:2] == ("ok", "read_again")
+        answer = enter(box, "unknown", passage)
+        assert answer[:2] == ("ok", "read_again")
+        assert "corrected" not in answer
     a.stage.pass_ms(1_000)
     assert enter(a, "unknown") == ("ok",)
     assert "corrected" in enter(a, "KA1")
@@ -474,5 +479,157 @@ def test_a_withdrawn_stay_that_an_exit_hides_does_not_return_when_that_exit_is_w
     stage.heal()
     stage.pass_ms(5_000)
     send(b, "back_out", "AB1284", "7", revision=3)
+    stage.pass_ms(5_000)
+    assert inside(a, b) == []
+
+
+def test_a_late_message_brings_no_removed_car_back(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    send(a, "track", "KA1", "7")
+    a.ask(Remove("KA1", None, None), Change)
+    assert send(b, "track", "KA1", "7").warnings == ("passage_ended",)
+    assert inside(a, b) == []
+
+
+def test_backing_out_spares_a_later_entry_that_was_read_again_at_another_gate(
+    pair: tuple[Box, Box],
+) -> None:
+    a, b = pair
+    b.stop()
+    a.stage.pass_ms(3_000)
+    send(a, "track", "KA1", "7")
+    for _ in range(2):
+        later = send(a, "track", "KA1", gate=2)
+    send(a, "back_out", "KA1", "7")
+    assert a.shown("KA1") == {later.dot}
+
+
+def test_backing_out_of_a_second_reading_spares_a_later_entry(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    send(a, "track", "KA1", "1", time_ms=a.now.wall_ms - 30_000)
+    assert send(a, "track", "KA1", "2", time_ms=a.now.wall_ms - 29_000).warnings == ("read_again",)
+    a.stage.pass_ms(100)
+    later = send(a, "track", "KA1")
+    send(a, "back_out", "KA1", "2")
+    assert a.shown("KA1") == {later.dot}
+
+
+def test_backing_out_of_a_removed_entry_spares_the_earlier_stay(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    a.stage.partition("a")
+    earlier = send(a, "track", "KA1", time_ms=a.now.wall_ms - 60_000)
+    removed = send(b, "track", "KA1", "7")
+    a.receive_events(b, removed.dot)
+    a.ask(Remove("KA1", removed.dot, None), Change)
+    send(a, "back_out", "KA1", "7")
+    assert a.shown("KA1") == {earlier.dot}
+
+
+def test_backing_out_of_a_second_reading_withdraws_the_exit(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    send(a, "track", "KA1", gate=2)
+    send(a, "exit", "KA1", "1")
+    assert send(a, "exit", "KA1", "2").warnings == ("read_again",)
+    send(b, "back_out", "KA1", "2")
+    assert inside(a, b) == ["KA1"]
+
+
+def test_an_exit_is_withdrawn_at_its_own_gate_whichever_gate_the_message_names(
+    pair: tuple[Box, Box],
+) -> None:
+    a, b = pair
+    send(a, "track", "KA1")
+    send(a, "exit", "KA1", b"p" * 16, gate=2)
+    send(b, "back_out", "KA1", b"p" * 16, gate=3)
+    assert inside(a, b) == ["KA1"]
+
+
+def test_a_withdrawn_unmatched_exit_hides_no_entry_that_arrives_later(
+    pair: tuple[Box, Box],
+) -> None:
+    a, b = pair
+    a.stage.partition("a")
+    came = send(a, "track", "KA1")
+    send(b, "exit", "KA1", "7", gate=2)
+    send(b, "back_out", "KA1", "7", gate=2)
+    b.receive_events(a, came.dot)
+    assert b.shown("KA1") == {came.dot}
+
+
+def test_backing_out_restores_no_stay_that_an_exit_elsewhere_has_ended(
+    pair: tuple[Box, Box],
+) -> None:
+    a, b = pair
+    send(a, "track", "KA1", gate=3)
+    a.stage.partition("a")
+    left = send(b, "exit", "KA1", gate=2)
+    assert send(a, "track", "KA1", "7").warnings == ("missed_exit",)
+    a.receive_events(b, left.dot)
+    send(a, "back_out", "KA1", "7")
+    assert not a.node.state.stays.stays_of("KA1")
+
+
+def test_a_first_correction_keeps_the_exact_time_of_the_entry(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    send(a, "track", "XX9")
+    (misread,) = a.node.state.stays.visible("XX9")
+    a.ask(Correct("XX9", "KA1", None), Change)
+    assert [it.time for it in a.node.state.stays.visible("KA1")] == [misread.time]
+
+
+def test_a_second_reading_of_a_listed_plate_corrects_nothing(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    list_plate(a, "KA1")
+    assert [enter(a, "KA1") for _ in range(2)] == [("ok",), ("ok", "read_again")]
+
+
+def test_a_second_exit_reading_names_the_first_plate_only_if_it_differs(
+    pair: tuple[Box, Box],
+) -> None:
+    a, _ = pair
+    send(a, "track", "KA10")
+    send(a, "exit", "KA10")
+    a.stage.pass_ms(11_000)
+    for plate, named in (("KA10", ()), ("KA1O", (same_car("KA10"),))):
+        again = a.ask(RecordExit(plate, 1, None, earlier=Earlier("KA10")), Exit)
+        assert again.warnings == ("read_again", *named)
+
+
+@pytest.mark.parametrize(
+    ("record", "gate", "kind", "warnings"),
+    [
+        ("track", 2, Track, ("missed_exit",)),
+        ("exit", 2, RecordExit, ("unmatched",)),
+        ("track", 1, RecordExit, ()),
+    ],
+)
+def test_the_earlier_reading_of_a_camera_counts_only_for_its_gate_and_direction(
+    pair: tuple[Box, Box], record: str, gate: int, kind: type, warnings: tuple[str, ...]
+) -> None:
+    a, _ = pair
+    send(a, record, "KA1", gate=gate)
+    assert a.answer(a.submit(kind("KA1", 1, None, earlier=Earlier("KA1")))).warnings == warnings
+
+
+def test_a_car_that_is_inside_is_no_second_reading_of_the_car_before(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    send(a, "track", "KA17", gate=2)
+    send(a, "track", "KA10")
+    assert (
+        a.ask(Track("KA17", 1, None, earlier=Earlier("KA10")), Entry).warnings[0] == "missed_exit"
+    )
+
+
+def test_an_earlier_visit_does_not_make_a_corrected_entry_a_second_car(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    list_plate(a, "KA1")
+    send(b, "exit", "KAI", gate=2)
+    send(a, "track", "KAI")
+    stage.partition("a")
+    assert "corrected" in send(a, "track", "KA1").warnings
+    send(b, "exit", "KAI", gate=3)
+    stage.heal()
     stage.pass_ms(5_000)
     assert inside(a, b) == []

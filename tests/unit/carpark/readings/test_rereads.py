@@ -300,6 +300,55 @@ def test_a_retried_reading_is_not_restamped_on_a_node_that_got_its_correction_fi
     assert (a.shown("KA1"), b.shown("KA1")) == (set(), set())
 
 
+def test_only_the_node_of_the_later_simultaneous_entry_removes_it(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    stage.auto_deliver = False
+    first = a.track("KA1")
+    stage.pass_ms(5)
+    b.track("KA1")
+    before = len(a.minted), len(b.minted)
+    stage.auto_deliver = True
+    stage.deliver_all()
+    assert (len(a.minted) - before[0], len(b.minted) - before[1]) == (0, 1)
+    assert a.shown("KA1") == b.shown("KA1") == {first}
+
+
+def test_the_retry_of_a_second_reading_names_its_gate(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    for kind in (AskToEnter, RecordExit):
+        request = kind.__name__.encode().ljust(16)
+        *_, retry = (a.answer(a.submit(kind("KA1", 2, it))) for it in (None, request, request))
+        assert (retry.gate, retry.warnings) == (2, ("repeated",))
+
+
+@pytest.mark.parametrize(("kind", "outcome"), [(Track, Entry), (RecordExit, Exit)])
+def test_while_a_member_is_away_only_a_later_buffered_reading_is_recorded_again(
+    stage: Stage, pair: tuple[Box, Box], kind: type[Track | RecordExit], outcome: type
+) -> None:
+    a, b = pair
+    b.stop()
+    stage.pass_ms(3_000)
+    times_ms = (a.now.wall_ms - it for it in (20_000, 21_000, 19_000))
+    first, earlier, later = (a.ask(kind("KA1", 1, None, it), outcome) for it in times_ms)
+    assert earlier.warnings == later.warnings == ("read_again",)
+    assert first.dot == earlier.dot != later.dot
+
+
+def test_a_second_reading_of_a_corrected_stay_restarts_the_window_at_every_node(
+    stage: Stage,
+) -> None:
+    a, b, c = stage.found("a", "b", "c")
+    c.stop()
+    stage.pass_ms(3_000)
+    a.track("XX9")
+    a.ask(Correct("XX9", "KA1", None), Change)
+    for box in (a, b):
+        stage.pass_ms(3_000)
+        assert box.ask(Track("KA1", 1, None), Entry).warnings == ("read_again",)
+
+
 # --- misread -------------------------------------------------------------------------------------
 
 
@@ -461,6 +510,27 @@ def test_an_entry_corrected_to_an_exit_is_unmatched_without_an_earlier_entry(
     assert a.ask(CorrectToExit("KAB", None), Exit).warnings == ("unmatched",)
     assert unmatched(a) == ["KAB"]
     assert a.ask(CorrectToExit("KAB", None), Failure).code == "not_inside"
+
+
+@pytest.mark.parametrize(
+    ("between", "stay_s"),
+    [
+        (Track("XY2", 3, REQUEST), 1.0),
+        (Track("KA1", 1, REQUEST), 1.0),
+        (RecordExit("KA1", 3, REQUEST), None),
+    ],
+    ids=["another car", "second reading", "exit"],
+)
+def test_an_entry_corrected_to_an_exit_ends_the_stay_since_the_cars_last_entry(
+    stage: Stage, pair: tuple[Box, Box], between: Command, stay_s: float | None
+) -> None:
+    a, _ = pair
+    a.track("KA1", b"1" * 16)
+    stage.pass_ms(500)
+    a.submit(between)
+    stage.pass_ms(500)
+    a.track("KA1", b"2" * 16, gate=2)
+    assert a.ask(CorrectToExit("KA1", None), Exit).stay_s == stay_s
 
 
 def test_the_duplicate_window_shrinks_while_events_may_be_missing(

@@ -201,6 +201,12 @@ def test_a_car_may_come_and_go_at_once():
     assert lot.inside() == []
 
 
+def test_a_client_may_report_the_exit_right_after_the_entry_at_the_same_gate():
+    lot = Lot()
+    lot.at_b("track", TAG, 1)
+    assert lot.exit(PLATE, 1).plate == TAG
+
+
 # --- exits with another explanation --------------------------------------------------------
 
 LIKE_PLATE = "MXY937"
@@ -292,6 +298,40 @@ def test_an_earlier_exit_does_not_account_for_another_cars_similar_plate(before,
     lot.arrive(*after, TAG)
     lot.exit(PLATE)
     assert lot.inside() == [LIKE_PLATE, TAG]
+
+
+@pytest.mark.parametrize(("was_inside", "plate"), [(True, PLATE), (False, TAG)])
+def test_a_similar_plate_explains_a_backdated_exit_only_if_it_was_inside_then(was_inside, plate):
+    lot = Lot()
+    lot.arrive(TAG, *[LIKE_PLATE] * was_inside)
+    left_ms = lot.a.now.wall_ms - 60_000
+    lot.at_b("exit" if was_inside else "track", LIKE_PLATE, 4)
+    assert lot.exit(PLATE, time_ms=left_ms).plate == plate
+
+
+def test_an_exit_that_was_just_withdrawn_explains_nothing():
+    lot = Lot()
+    lot.arrive(TAG, PLATE)
+    lot.exit(PLATE)
+    lot.at_b("back_out", PLATE)
+    lot.do("remove", plate=PLATE)
+    assert lot.exit(PLATE).plate == TAG
+
+
+def test_an_unmatched_exit_of_another_tag_just_before_spares_the_tag_inside():
+    lot = Lot()
+    lot.arrive(TAG)
+    lot.exit(SECOND_TAG, time_ms=lot.a.now.wall_ms - 20_000)
+    assert lot.exit(PLATE).matched == "none"
+
+
+def test_a_matched_exit_just_after_a_buffered_one_spares_the_other_car():
+    lot = Lot()
+    lot.arrive(TAG)
+    left_ms = lot.a.now.wall_ms - 20_000
+    lot.at_b("track", PLATE, 1)
+    lot.exit(PLATE)
+    assert lot.exit(PLATE, time_ms=left_ms).matched == "none"
 
 
 def test_a_plate_that_is_only_loosely_similar_explains_nothing():
@@ -488,13 +528,14 @@ def test_a_tag_that_every_node_gets_by_mqtt_ends_one_stay():
     assert (site.inside, site.story, site.pulses) == ([], ["admitted", "exited"], 2)
 
 
-def test_the_rear_plate_of_a_car_that_enters_by_tag_ends_no_stay():
+@pytest.mark.parametrize("exit_camera", [OUT, YARD])
+def test_the_rear_plate_of_a_car_that_enters_by_tag_ends_no_stay(exit_camera):
     site = site_with(READER | {"direction": "in"}, CAMERA | {"direction": "out"})
     site.read(STREET, "2222")
     site.read(YARD, PLATE, 5)
     site.stage.pass_ms(2_000)
     assert site.inside == [TAG]
-    assert site.read(OUT, PLATE, 600).plate == TAG
+    assert site.read(exit_camera, PLATE, 600).plate == TAG
 
 
 def test_a_correct_reading_replaces_an_unreadable_one():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from parkingd.protocol.api.commands import Correct, RecordExit, Remove
+from parkingd.protocol.api.commands import Command, Correct, RecordExit, Remove, Track
 from parkingd.protocol.values import removals
 from tests.support.concurrent_readings import play, stays_after_delivery
 
@@ -31,7 +31,22 @@ def test_requests_that_are_merged_into_each_other_leave_one_stay(cycle: str) -> 
 
 
 def test_a_car_is_recorded_again_although_every_stay_of_it_is_covered() -> None:
-    assert stays_after_delivery(*play("a1 b2 a3 a>b b>a", is_member_down=True)) == 1
+    stage, boxes = play("a1 b2 a3 a>b b>a", is_member_down=True)
+    assert stays_after_delivery(stage, boxes) == 1
+    assert [it.gate for it in boxes[0].node.state.stays.visible("KA1")] == [1]
+
+
+@pytest.mark.parametrize(
+    "reading", [RecordExit("KA1", 2, None), Track("KAI", 2, None)], ids=["exit", "entry"]
+)
+def test_a_cycle_needs_no_repair_after_a_later_reading_of_the_car(reading: Command) -> None:
+    stage, boxes = play(CYCLES["look-alike plates"])
+    stage.auto_deliver = True
+    stage.deliver_all()
+    boxes[0].submit(reading)
+    before = [len(it.minted) for it in boxes]
+    assert stays_after_delivery(stage, boxes) == isinstance(reading, Track)
+    assert [len(it.minted) for it in boxes] == before
 
 
 @pytest.mark.slow

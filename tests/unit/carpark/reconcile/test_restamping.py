@@ -10,7 +10,7 @@ from parkingd.carpark.readings.recording import LATE_MS
 from parkingd.core.cars.restamping import restamped_entry
 from parkingd.core.events import kinds
 from parkingd.core.events.records import tombstone_time
-from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.hybrid import end_of_ms, from_ms, physical_ms
 from parkingd.protocol.api.commands import (
     Correct,
     ImportRows,
@@ -702,3 +702,47 @@ def test_an_entry_that_two_nodes_record_outlives_their_restamps_of_a_future_exit
         stage.pass_ms(apart_ms)
     heal_and_sync(stage)
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
+
+
+def test_an_untimed_import_that_is_corrected_just_after_the_clock_is_restamped() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, -HOUR_MS)
+    came_ms = wall_ms(stage)
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, None, REQUEST),)), ImportResult)
+    stage.pass_ms(3_000)
+    b.skew_ms = 0
+    stage.pass_ms(500)
+    b.track("KB2")
+    b.ask(Correct("KB1", "KB9", None), Change)
+    stage.pass_ms(5_000)
+    (stay,) = b.node.state.stays.visible("KB9")
+    assert abs(physical_ms(stay.time) - came_ms) < 1_000
+
+
+def test_a_restamped_exit_sorts_after_the_entries_of_its_given_millisecond() -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, -HOUR_MS)
+    given_ms = wall_ms(stage) - 1_000
+    b.ask(ImportRows((ImportRow(1, "KB1", 1, None, REQUEST, given_ms),)), ImportResult)
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    (tombstone,) = b.node.state.stays.tombstones_of("KB1")
+    assert tombstone.time == end_of_ms(from_ms(given_ms))
+
+
+@pytest.mark.parametrize("skew_ms", [HOUR_MS, -HOUR_MS])
+def test_a_restamped_exit_keeps_a_start_that_the_wrong_clock_has_not_stamped(skew_ms: int) -> None:
+    stage = Stage()
+    _, b = wrong_from_boot(stage, skew_ms)
+    came_ms = wall_ms(stage) - 60_000
+    row = ImportRow(1, "KB1", 1, came_ms, REQUEST, came_ms + 30_000)
+    if skew_ms < 0:
+        b.ask(ImportRows((row,)), ImportResult)
+    else:
+        b.ask(Track("KB1", 1, REQUEST, came_ms), Entry)
+        b.exit("KB1")
+    b.skew_ms = 0
+    stage.pass_ms(5_000)
+    (tombstone,) = b.node.state.stays.tombstones_of("KB1")
+    assert abs(physical_ms(tombstone.time) - came_ms) < 61_000
+    assert tombstone.since == came_ms
