@@ -8,7 +8,7 @@ from parkingd.carpark.reconcile.derived_events import START_MS, DerivedEvents
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.horizon import HORIZON, horizon_of
 from parkingd.core.lot.levels import LEVEL, level_key, lot_level
-from parkingd.core.lot.registers import STAY_HOURS
+from parkingd.core.lot.registers import COUNT, LIKELY, STAY_HOURS
 from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT, PLATES, UNREAD, CountedLot
 
 pytestmark = pytest.mark.slow
@@ -89,3 +89,11 @@ def test_a_machine_that_missed_the_upgrade_does_not_replace_the_limit(stage, old
     stage.pass_ms(10_000)
     assert lot.b.node.state.metadata.rule(STAY_HOURS) == 168
     assert lot.after(days=2) == 6
+
+
+def test_a_lot_with_count_likely_of_version_0_3_0_begins_its_estimate(stage):
+    lot = CountedLot(stage)
+    lot.come(*PLATES[:2])
+    write(lot.a, COUNT, LIKELY)
+    assert lot.after() == 2
+    assert lot.b.node.state.metadata.is_likely

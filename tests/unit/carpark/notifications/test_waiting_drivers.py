@@ -8,14 +8,14 @@ import pytest
 
 from parkingd.carpark.notifications.channel import BURST, Delivery
 from parkingd.carpark.notifications.sent_drivers import SentDrivers
-from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX
+from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX, WAITING
 from parkingd.core.lot.recipients import NOTIFY, recipients_in
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified, OfficeOpened
 from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import Opened
+from parkingd.protocol.wire.messages import DeviceReport, Opened
 from tests.unit.carpark.lanes.site import IN, OUT, STREET, YARD, Site
 from tests.unit.carpark.notifications.requests import adding, do
 
@@ -169,6 +169,9 @@ def test_two_drivers_of_one_gate_cause_a_message_each(after_s) -> None:
     site.read(IN, "DEBT123")
     site.read(IN, MISREAD, after_s)
     assert len(site.within(40)) == 2
+    for box in site.boxes:
+        reports = {it.state for it in box.has_sent(DeviceReport) if it.state.kind == WAITING}
+        assert len(reports) <= 2, "a report that would count as a copy is not sent"
 
 
 class WithTags(Unattended):
@@ -241,6 +244,17 @@ def test_a_tag_explains_no_denial_at_another_gate_or_after_its_exit() -> None:
     site.present(MISREAD, 3)
     site.within(18)
     assert [it.gate for it in site.sent] == [1, 3]
+
+
+def test_an_erased_car_explains_no_denial() -> None:
+    site = WithTags("ab")
+    a, b = site.boxes
+    site.stage.partition("a")
+    came = b.track("RFID33", gate=3)
+    site.within(1)
+    site.do("forget_plate", plate="RFID33")
+    a.receive_events(b, came)
+    assert not a.node.office.has_passed(3, MISREAD, MISREAD, a.now.wall_ms, a.now)
 
 
 def test_a_driver_whose_tag_has_not_opened_the_barrier_still_waits() -> None:

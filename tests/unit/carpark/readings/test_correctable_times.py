@@ -26,10 +26,13 @@ ENTRIES = ("track", "imported entry")
 READINGS = (*ENTRIES, "exit", "imported exit", "imported visit")
 
 
+def entry_row(plate: str, time_ms: int) -> ImportRow:
+    return ImportRow(1, plate, 1, time_ms, row_request(plate, 1, time_ms, time_ms, has_left=False))
+
+
 def backdated(kind: str, time_ms: int) -> Command:
-    entry = row_request("KA1", 1, time_ms, time_ms, has_left=False)
     rows = {
-        "imported entry": ImportRow(1, "KA1", 1, time_ms, entry, None),
+        "imported entry": entry_row("KA1", time_ms),
         "imported exit": ImportRow(1, "KA1", 1, None, REQUEST, time_ms),
         "imported visit": ImportRow(1, "KA1", 1, time_ms - 20_000, REQUEST, time_ms),
     }
@@ -88,18 +91,26 @@ def test_a_backdated_entry_replaces_the_earlier_stay_of_a_slow_clock(kind: str) 
 
 
 @pytest.mark.slow
+def test_a_late_entry_leaves_the_stay_of_a_slow_clock_until_its_time_is_final() -> None:
+    stage = Stage()
+    a, _, _ = with_a_slow_stay(stage, was_member=True)
+    (slow,) = a.shown("KA1")
+    handle = a.submit(Track("KA1", 1, REQUEST, asked_ms=stage.mono_ms - 3_000))
+    wait_until(stage, lambda: a.answer(handle) is not None)
+    assert slow in a.shown("KA1")
+
+
+@pytest.mark.slow
 def test_a_slow_clock_does_not_protect_a_stay_that_it_cannot_have_stamped() -> None:
     """One stay has the time of its row, and the other is later than the slow clock."""
     stage = Stage()
-    a, _, _ = with_a_slow_stay(stage, was_member=False)
-    stage.pass_ms(3_000)
+    a, _, _ = with_a_slow_stay(stage, was_member=True)
     now_ms = wall_ms(stage)
-    a.ask(ImportRows((ImportRow(1, "KB1", 1, now_ms - 2 * HOUR_MS, b"1" * 16),)), ImportResult)
-    a.ask(Track("KC1", 1, b"2" * 16, now_ms - 60_000), Entry)
-    for plate in ("KB1", "KC1"):
-        row = ImportRow(1, plate, 1, now_ms - 20_000, plate.encode().ljust(16))
-        a.ask(ImportRows((row,)), ImportResult)
-        assert len(a.shown(plate)) == 1, plate
+    a.submit(ImportRows((entry_row("KB1", now_ms - 2 * HOUR_MS),)))
+    a.submit(Track("KC1", 1, b"2" * 16, now_ms - 60_000))
+    handle = a.submit(ImportRows(tuple(entry_row(it, now_ms - 20_000) for it in ("KB1", "KC1"))))
+    wait_until(stage, lambda: a.answer(handle) is not None)
+    assert since_ms(a, "KB1") == since_ms(a, "KC1") == now_ms - 20_000
 
 
 @pytest.mark.slow

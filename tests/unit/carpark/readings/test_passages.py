@@ -219,7 +219,7 @@ def test_an_id_that_returns_later_with_another_plate_is_a_new_car(pair: tuple[Bo
     a, b = pair
     send(a, "exit", "XY22", gate=2)  # An earlier visit does not connect the two plates.
     send(a, "track", "KA1", "7", time_ms=a.now.wall_ms - PASSAGE_MS - 1, revision=9)
-    send(b, "track", "XY22", "7", revision=1)
+    assert send(b, "track", "XY22", "7", revision=1).warnings == ()
     send(a, "track", "XY23", "7", revision=2)
     a.stage.pass_ms(3_000)
     assert inside(a, b) == ["KA1", "XY23"]
@@ -625,9 +625,9 @@ def test_an_earlier_visit_does_not_make_a_corrected_entry_a_second_car(
 ) -> None:
     a, b = pair
     list_plate(a, "KA1")
-    send(b, "exit", "KAI", gate=2)
-    send(a, "track", "KAI")
     stage.partition("a")
+    send(a, "exit", "KAI", gate=2)
+    b.receive_events(a, send(a, "track", "KAI").dot)
     assert "corrected" in send(a, "track", "KA1").warnings
     send(b, "exit", "KAI", gate=3)
     stage.heal()

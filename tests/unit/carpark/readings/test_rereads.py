@@ -12,6 +12,7 @@ from parkingd.protocol.api.commands import (
     Correct,
     CorrectToExit,
     ForgetMember,
+    ForgetPlate,
     Leave,
     ReadLot,
     ReadUnmatched,
@@ -349,6 +350,14 @@ def test_a_second_reading_of_a_corrected_stay_restarts_the_window_at_every_node(
         assert box.ask(Track("KA1", 1, None), Entry).warnings == ("read_again",)
 
 
+def test_a_second_exit_reading_of_an_erased_plate_names_no_other_car(pair: tuple[Box, Box]) -> None:
+    a, _ = pair
+    a.track("KA1")
+    a.exit("KA1")
+    a.ask(ForgetPlate("KA1", 0), Change)
+    assert a.ask(RecordExit("KA1", 1, None), Exit).warnings == ("read_again",)
+
+
 # --- misread -------------------------------------------------------------------------------------
 
 
@@ -515,7 +524,7 @@ def test_an_entry_corrected_to_an_exit_is_unmatched_without_an_earlier_entry(
 @pytest.mark.parametrize(
     ("between", "stay_s"),
     [
-        (Track("XY2", 3, REQUEST), 1.0),
+        (RecordExit("XY2", 3, None), 1.0),
         (Track("KA1", 1, REQUEST), 1.0),
         (RecordExit("KA1", 3, REQUEST), None),
     ],
@@ -527,10 +536,24 @@ def test_an_entry_corrected_to_an_exit_ends_the_stay_since_the_cars_last_entry(
     a, _ = pair
     a.track("KA1", b"1" * 16)
     stage.pass_ms(500)
+    a.track("XY2", b"3" * 16, gate=4)
     a.submit(between)
     stage.pass_ms(500)
     a.track("KA1", b"2" * 16, gate=2)
     assert a.ask(CorrectToExit("KA1", None), Exit).stay_s == stay_s
+
+
+def test_an_entry_corrected_to_an_exit_does_not_end_a_later_stay_that_was_removed(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    stage.partition("a")
+    a.track("KA1", b"1" * 16)
+    stage.pass_ms(500)
+    later = b.track("KA1", b"2" * 16, gate=2)
+    a.receive_events(b, later)
+    a.ask(Remove("KA1", later, None), Change)
+    assert a.ask(CorrectToExit("KA1", None), Exit).warnings == ("unmatched",)
 
 
 def test_the_duplicate_window_shrinks_while_events_may_be_missing(

@@ -36,14 +36,15 @@ def test_a_car_is_recorded_again_although_every_stay_of_it_is_covered() -> None:
     assert [it.gate for it in boxes[0].node.state.stays.visible("KA1")] == [1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "reading", [RecordExit("KA1", 2, None), Track("KAI", 2, None)], ids=["exit", "entry"]
 )
 def test_a_cycle_needs_no_repair_after_a_later_reading_of_the_car(reading: Command) -> None:
     stage, boxes = play(CYCLES["look-alike plates"])
+    boxes[2].submit(reading)
     stage.auto_deliver = True
     stage.deliver_all()
-    boxes[0].submit(reading)
     before = [len(it.minted) for it in boxes]
     assert stays_after_delivery(stage, boxes) == isinstance(reading, Track)
     assert [len(it.minted) for it in boxes] == before

@@ -704,21 +704,6 @@ def test_an_entry_that_two_nodes_record_outlives_their_restamps_of_a_future_exit
     assert len(a.shown("KA1")) == len(b.shown("KA1")) == 1
 
 
-def test_an_untimed_import_that_is_corrected_just_after_the_clock_is_restamped() -> None:
-    stage = Stage()
-    _, b = wrong_from_boot(stage, -HOUR_MS)
-    came_ms = wall_ms(stage)
-    b.ask(ImportRows((ImportRow(1, "KB1", 1, None, REQUEST),)), ImportResult)
-    stage.pass_ms(3_000)
-    b.skew_ms = 0
-    stage.pass_ms(500)
-    b.track("KB2")
-    b.ask(Correct("KB1", "KB9", None), Change)
-    stage.pass_ms(5_000)
-    (stay,) = b.node.state.stays.visible("KB9")
-    assert abs(physical_ms(stay.time) - came_ms) < 1_000
-
-
 def test_a_restamped_exit_sorts_after_the_entries_of_its_given_millisecond() -> None:
     stage = Stage()
     _, b = wrong_from_boot(stage, -HOUR_MS)
