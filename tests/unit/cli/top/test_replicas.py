@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from parkingd.cli.text.render import as_table, as_tsv
+from parkingd.cli.text.replica_words import headline, more
 from parkingd.cli.top.concerns import CHECKSUMS_GRACE_S, Concern
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.layout import Size
@@ -116,6 +117,14 @@ def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
     assert "gary is too old to show version vectors" in lines
 
 
+def test_the_groups_of_an_older_daemon_are_cut_to_fit_above_its_note() -> None:
+    items = [{"root": f"{number:08}", "nodes": [f"node{number}"]} for number in range(30)]
+    model = after(demo_model(), Compared(NOW, {"node": "gary", "items": items}))
+    shown = text(model, Size(80, 24), CHOSEN)
+    assert "too old to show version vectors" in shown
+    assert " of 30" in shown
+
+
 def test_the_differing_checksums_of_an_older_daemon_count_as_syncing_at_first() -> None:
     items = [{"root": "a", "nodes": ["gary"]}, {"root": "b", "nodes": ["joe"]}]
     model = after(after(Model(), polled(1)), Compared(moment(1), {"node": "gary", "items": items}))
@@ -125,6 +134,26 @@ def test_the_differing_checksums_of_an_older_daemon_count_as_syncing_at_first() 
 
 
 TRIO = ["gary", "harry", "larry"]
+
+
+@pytest.mark.parametrize(
+    ("larry", "expected"),
+    [(ROWS[4], "larry has not reported"), (ROWS[4] | {"member_state": "dead"}, "larry is dead")],
+)
+def test_a_missing_report_is_mentioned_only_for_a_node_that_takes_part(
+    larry: dict[str, Any], expected: str
+) -> None:
+    assert headline(read(ReplicaList, answer(TRIO, larry=larry)), 80) == expected
+
+
+def test_a_shortened_headline_still_names_the_stopped_nodes() -> None:
+    document = answer(TRIO, harry={"member_state": "left"}, larry=cut_off({"gary": 1}))
+    assert headline(read(ReplicaList, document), 20) == "larry is dead; harry is stopped"
+
+
+def test_hidden_rows_without_a_checksum_are_not_called_equal() -> None:
+    _, harry, larry = read(ReplicaList, answer(TRIO, harry=ROWS[1], larry=ROWS[1]))
+    assert more([larry], [harry], ()) == "+1 more, current"
 
 
 def side(node: str, cars: int, vectors: str, ids: str = "g h l", **status: Any) -> Side:

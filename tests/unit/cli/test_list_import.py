@@ -1,0 +1,72 @@
+"""The requests of `list import` at a scripted node, and what the command prints."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import parkingd
+from parkingd.carpark.operator import list_writes
+from parkingd.core.plates.normalization import REGION_MARK
+from tests.sim.models.list_imports import Failing, Import, Importer
+from tests.support.ruled_lots import lot_with
+
+STAFF = {"group": "staff", "replace": True}
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Importer:
+    return Importer(*lot_with("a"), tmp_path)
+
+
+def listed(node: Importer) -> list[str]:
+    return [it["plate"] for it in node.http("list")["items"]]
+
+
+def test_a_node_of_0_7_gets_the_removal_of_another_spelling_first_and_the_others_last(
+    node: Importer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    node.command(Import("KA314\nOLD1", **STAFF))
+    monkeypatch.setattr(parkingd, "__version__", "0.7.0")
+    assert node.send("command", Import("plate,region\nKA314,D", **STAFF)) == (0, [])
+    assert node.verbs[-3:] == ["list_remove", "list_rows", "list_remove"]
+    assert listed(node) == [f"KA314{REGION_MARK}D"]
+
+
+def test_a_failed_removal_stops_the_import(node: Importer) -> None:
+    node.command(Import("OLD1\nOLD2", **STAFF))
+    failing = Failing("list_remove", 1, is_carried_out=False)
+    status, _ = node.send("command", Import("NEW1", **STAFF), failing)
+    assert status != 0
+    assert listed(node) == ["NEW1", "OLD1", "OLD2"]
+
+
+def test_a_row_that_the_node_refuses_says_nothing_of_removals_if_there_are_none(
+    node: Importer, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(list_writes, "LISTED_MAX", 1)
+    status, result = node.command(Import("NEW1\nNEW2"))
+    assert (status, result["warnings"]) == (1, [])
+
+
+def test_a_change_of_only_the_source_of_a_block_is_described(
+    node: Importer, tmp_path: Path
+) -> None:
+    node.command(Import("plate,status\nKA314,overdue", words=("overdue=deny",)))
+    (file := tmp_path / "blocked.csv").write_text("KA314")
+    _, _, err = node.run("list", "import", file, "--deny")
+    assert "changed KA314: the block is now explicit" in err
+
+
+@pytest.mark.parametrize(
+    ("content", "has_table"),
+    [(b"a,b\nKA314,MU907", True), (b"%PDF-1.7\n\0", False)],
+    ids=["unclear", "no list"],
+)
+def test_a_refusal_shows_the_table_of_columns_only_if_the_rows_were_read(
+    node: Importer, tmp_path: Path, content: bytes, has_table: bool
+) -> None:
+    (file := tmp_path / "list.csv").write_bytes(content)
+    status, _, err = node.run("list", "import", file)
+    assert (status, "the columns, with their values" in err) == (2, has_table)
