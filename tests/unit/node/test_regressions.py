@@ -6,6 +6,8 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.core.events.records import Stay
+from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import DOT_ORIGIN
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
@@ -71,6 +73,20 @@ def test_a_pending_stay_that_this_lot_already_holds_is_not_recorded_again() -> N
     assert c.node.is_synced()
     for box in (a, b, c):
         assert box.shown("KA1") == {entry}
+
+
+@pytest.mark.parametrize("has_left", [False, True])
+def test_a_pending_stay_of_another_lot_is_recorded_unless_its_car_has_left_since(
+    has_left: bool,
+) -> None:
+    stage = Stage()
+    a, _ = stage.found("a", "b", gates=1)
+    stay = Stay(1, 9, from_ms(a.now.wall_ms - 60_000), "KA1", 1, None)
+    if has_left:
+        a.exit("KA1")
+    orphan(stage, pack_record(stay))
+    stage.pass_ms(3_000)
+    assert bool(a.shown("KA1")) != has_left
 
 
 # --- clocks --------------------------------------------------------------------------------------

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.cars.tickets import EXPLICIT
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.protocol.api.command_parsing import (
@@ -18,6 +19,7 @@ from parkingd.protocol.api.commands import (
     ReadJournal,
     Version,
 )
+from parkingd.protocol.api.list_arguments import TERM_ARGUMENTS
 from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 from parkingd.protocol.values.lines import LineFilter
 from tests.support.sample_requests import GOOD, ID
@@ -207,3 +209,10 @@ def test_an_invalid_journal_query_is_rejected_with_a_one_line_error(
     with pytest.raises(UsageError, match="^journal: .*" + message) as refusal:
         parse_command("journal", args)
     assert "\n" not in str(refusal.value)
+
+
+@pytest.mark.parametrize(("is_denied", "source"), [(True, EXPLICIT), (False, "")])
+def test_only_a_row_that_blocks_keeps_the_source_of_its_block(is_denied: bool, source: str) -> None:
+    row = [1, "KA1", is_denied, None, "", "", *[None] * len(TERM_ARGUMENTS), [], EXPLICIT]
+    (parsed,) = parse_command("list_rows", {"rows": [row]}).rows
+    assert parsed.terms.block_source == source

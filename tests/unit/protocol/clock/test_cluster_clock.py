@@ -197,6 +197,30 @@ def test_no_exit_expires_while_two_clocks_disagree() -> None:
         assert box.node.state.stays.tombstones_of("KA1")
 
 
+def test_a_member_whose_clock_has_started_in_1970_confirms_no_time() -> None:
+    stage = Stage()
+    (a,) = stage.found("a")
+    b = stage.box("b", 2)
+    b.skew_ms = -WALL_MS
+    b.start(knows=["a"])
+    stage.pass_ms(2_000)
+    b.stop()
+    stage.pass_ms(3_000)
+    a.skew_ms = HOUR_MS
+    assert minted_ms(a, "KA1") == wall_ms(stage) + HOUR_MS
+
+
+def test_only_the_earlier_of_two_clocks_that_disagree_is_confirmed() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    clock = b.node._shared.clock
+    assert clock.confirmed_ms(b.now) == wall_ms(stage)
+    a.skew_ms = -HOUR_MS
+    stage.pass_ms(CLOCK_LOWER_AFTER_MS + 2_000)
+    assert clock.cluster_time_ms(b.now) == wall_ms(stage)
+    assert clock.confirmed_ms(b.now) == wall_ms(stage) - HOUR_MS
+
+
 def test_a_new_node_with_a_wrong_date_expires_no_exit_of_the_lot_that_it_joins() -> None:
     """No clock has ever agreed with its own, and its own disk was empty."""
     stage = Stage()

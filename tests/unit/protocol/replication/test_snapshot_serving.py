@@ -62,6 +62,18 @@ def test_a_node_serves_four_transfers_at_a_time_and_refuses_a_fifth() -> None:
     assert len(stage.waiting(SnapshotHeader, f)) == 1, "an idle transfer is dropped after 10 s"
 
 
+def test_an_idle_transfer_is_dropped_at_its_timeout_and_not_with_the_next_heartbeat() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1, snapshot_timeout_ms=470)
+    a.track("KA1")
+    stage.holds = (*PARTS, SnapshotAbort)
+    request = SnapshotRequest(5, a.node.lot, 0)
+    a.receive(b.sender(b.route), request)
+    stage.pass_ms(470)
+    a.receive(b.sender(b.route), request)
+    assert [it.reason for it in a.has_sent(SnapshotAbort)] == ["the transfer has ended"]
+
+
 def test_a_sender_that_is_too_far_behind_sends_no_snapshot() -> None:
     """Its early removals would not fit the header, and the receiver would refuse it."""
     stage = Stage()

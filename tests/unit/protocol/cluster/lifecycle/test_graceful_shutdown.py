@@ -79,6 +79,14 @@ def test_a_leaving_node_waits_at_most_three_seconds() -> None:
     assert 2_900 <= passed <= 3_100
 
 
+def test_a_leaving_node_stops_at_its_deadline_and_not_with_the_next_heartbeat() -> None:
+    stage = Stage()
+    _, b = stage.found("a", "b", gates=1, leave_wait_ms=470)
+    stage.holds = (Pull, PullReply, Delta)
+    b.track("KB1")
+    assert leave(stage, b)[1] == 470
+
+
 def test_a_leaving_node_waits_for_its_own_disk_unless_the_disk_fails() -> None:
     stage = Stage()
     (a,) = stage.found("a")

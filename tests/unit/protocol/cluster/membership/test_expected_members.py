@@ -10,7 +10,7 @@ from parkingd.protocol.api.outcomes import Change, Digest, MemberList, Verdict
 from parkingd.protocol.cluster.membership import expected_members
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from tests.support.scripted import Box, Stage
-from tests.support.watching import status, warnings
+from tests.support.watching import beats, status, warnings
 
 OK = Verdict("ok", "nothing needs attention")
 STOPPED = Verdict("ok", "nothing needs attention; stopped: c")
@@ -138,3 +138,14 @@ def test_a_member_that_returned_after_its_goodbye_and_then_died_is_missing() -> 
     a.start()
     stage.pass_ms(CONNECT_MS + 2_000)
     assert_c_is_missing(stage, a)
+
+
+def test_a_starting_node_asks_for_a_member_only_when_that_could_be_dead() -> None:
+    stage = Stage()
+    a, _, c = stage.found("a", "b", "c")
+    c.stop()
+    a.start(knows=["b"])
+    stage.pass_ms(a.settings.dead_after_ms - 1)
+    assert beats(a)[-1].unreached == ()
+    stage.pass_ms(2_000)
+    assert beats(a)[-1].unreached == ("c",)

@@ -1,0 +1,29 @@
+"""What a node does when it receives the entries of another node."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.protocol.api.commands import ReadLot, SetRule
+from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
+from parkingd.protocol.api.outcomes import Change, Lot
+from tests.support.counted_lot import UNREAD
+from tests.support.scripted import Stage
+from tests.support.watching import ask_in, decision, serves
+
+
+@pytest.mark.slow
+def test_a_member_that_presumes_a_misread_exit_reserves_a_space_on_every_node(stage: Stage) -> None:
+    """The silent member may have recorded the true exit, and given the space to another car."""
+    a, b, _ = stage.found("a", "b", "c", spaces=30, gates=3)
+    a.ask(SetRule("apart", "share", None), Change)
+    a.track("KAPI314", gate=min(serves(a)))
+    stage.pass_ms(1_000)
+    a.exit(UNREAD)
+    stage.partition("c")
+    stage.pass_ms(4_000)
+    ((_, before),) = a.ask(ReadLot(), Lot).kept
+    handle = ask_in(b, "KAPI314", min(serves(b)), b"2" * 16)
+    stage.pass_ms(500)
+    assert WARNING_MISREAD_EXIT in decision(b, handle).warnings
+    assert a.ask(ReadLot(), Lot).kept == b.ask(ReadLot(), Lot).kept == (("c", before + 1),)
