@@ -7,7 +7,9 @@ import pytest
 from parkingd.protocol.api.commands import ReadLot, SetRule
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.outcomes import Change, Lot
-from tests.support.counted_lot import UNREAD
+from parkingd.protocol.replica.replica import FAST_PATH_EVENTS_MIN
+from parkingd.protocol.wire.messages import Delta, Run
+from tests.support.counted_lot import UNREAD, unlike_plates
 from tests.support.scripted import Stage
 from tests.support.watching import ask_in, decision, serves
 
@@ -27,3 +29,15 @@ def test_a_member_that_presumes_a_misread_exit_reserves_a_space_on_every_node(st
     stage.pass_ms(500)
     assert WARNING_MISREAD_EXIT in decision(b, handle).warnings
     assert a.ask(ReadLot(), Lot).kept == b.ask(ReadLot(), Lot).kept == (("c", before + 1),)
+
+
+def test_a_car_that_two_nodes_have_just_read_is_found_in_a_batch_of_entries(stage: Stage) -> None:
+    a, b = stage.found("a", "b", gates=1)
+    stage.holds = (Delta,)
+    plates = unlike_plates(FAST_PATH_EVENTS_MIN)
+    dots = [a.track(plate) for plate in plates]
+    stage.pass_ms(10)
+    b.track(plates[0])
+    run = Run(*dots[0], tuple(stage.packed(*dot) for dot in dots))
+    b.receive(a.sender(None), Delta((run,)))
+    assert b.shown(plates[0]) == {dots[0]}

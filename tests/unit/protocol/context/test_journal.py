@@ -17,10 +17,12 @@ from parkingd.protocol.api.commands import (
 from parkingd.protocol.api.event_types import EVENT_TYPES, WARNING_DEBOUNCE_MS
 from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.context.journal import count_change
+from parkingd.protocol.replica.replica import FAST_PATH_EVENTS_MIN
 from parkingd.protocol.values.lines import AHEAD
-from parkingd.protocol.wire.messages import Delta
+from parkingd.protocol.wire.messages import Delta, Run
 from parkingd.storage.history.journal import line_document
 from tests import ROOT
+from tests.support.counted_lot import unlike_plates
 from tests.support.scripted import Box, Stage
 
 DAY_MS = 24 * 3_600_000
@@ -321,6 +323,37 @@ def test_a_duplicate_event_gets_no_second_line() -> None:
     assert a.has_sent(Delta)
     b.receive_events(a, dot)
     assert len(b.lines("entered")) == 1
+
+
+def test_a_batch_of_entries_has_the_same_lines_on_every_node() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.holds = (Delta,)
+    text = "\N{CYRILLIC CAPITAL LETTER KA}A 123"
+    dots = [a.track(plate) for plate in (text, *unlike_plates(FAST_PATH_EVENTS_MIN))]
+    run = Run(*dots[0], tuple(stage.packed(*dot) for dot in dots))
+    b.receive(a.sender(None), Delta((run,)))
+    assert detail(a, "entered") == detail(b, "entered")
+    assert detail(b, "entered")[0]["text"] == text
+
+
+def test_a_request_gets_one_line_if_its_copy_arrives_in_the_same_turn() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.holds = (Delta,)
+    copy = b.track("KA1", REQUEST)
+    a.node.submit(99, Track("KA1", 1, REQUEST), a.now.mono_ms + 5_000, a.now)
+    a.receive_events(b, copy)
+    assert [line.member for line in a.lines("entered")] == ["a"]
+
+
+def test_an_exit_with_the_request_id_of_an_entry_is_no_copy_of_it() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.holds = (Delta,)
+    a.track("KA1", REQUEST)
+    a.receive_events(b, b.exit("KB2", REQUEST))
+    assert [line.plate for line in a.lines("unmatched_exit")] == ["KB2"]
 
 
 # --- the page --------------------------------------------------------------------------------

@@ -21,6 +21,10 @@ TOMBSTONES = {
     "an exit without a stay": (UNMATCHED, True),
     "the same, thinned": (thinned(UNMATCHED), True),
     "the same, without a plate": (UNMATCHED._replace(plate=UNREADABLE), False),
+    "an exit without a plate that has ended a stay of unknown age": (
+        MATCHED._replace(plate=UNREADABLE, since=None),
+        True,
+    ),
     "the exit of a stay from before the absence": (MATCHED, True),
     "the same, thinned before the absence": (thinned(MATCHED), False),
     "the same, without the ids of its stays": (MATCHED._replace(causes=()), True),

@@ -281,6 +281,17 @@ def test_the_stall_of_a_snapshot_adds_up_over_broken_connections(has_chunk_arriv
     assert warns(b, WarningKind.SNAPSHOT_STALLED) is not has_chunk_arrived
 
 
+def test_a_snapshot_whose_sender_has_died_is_not_reported_as_stalled() -> None:
+    stage, a = a_node_with_a_trimmed_log()
+    stage.holds = (SnapshotChunk, SnapshotTrailer)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(2_700)
+    a.stop()
+    for _ in range(25):
+        stage.pass_ms(100)
+        assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+
+
 def test_the_wait_for_the_header_of_a_snapshot_is_no_stall() -> None:
     stage, _ = a_node_with_a_trimmed_log()
     stage.holds = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
