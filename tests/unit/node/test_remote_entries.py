@@ -8,7 +8,7 @@ from parkingd.protocol.api.commands import ReadLot, SetRule
 from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
 from parkingd.protocol.api.outcomes import Change, Lot
 from parkingd.protocol.replica.replica import FAST_PATH_EVENTS_MIN
-from parkingd.protocol.wire.messages import Delta, Run
+from parkingd.protocol.wire.messages import Delta, Pull, PullReply, Run
 from tests.support.counted_lot import UNREAD, unlike_plates
 from tests.support.scripted import Stage
 from tests.support.watching import ask_in, decision, serves
@@ -25,6 +25,7 @@ def test_a_member_that_presumes_a_misread_exit_reserves_a_space_on_every_node(st
     stage.partition("c")
     stage.pass_ms(4_000)
     ((_, before),) = a.ask(ReadLot(), Lot).kept
+    stage.holds = (Pull, PullReply)  # An exchange would report the reservation too.
     handle = ask_in(b, "KAPI314", min(serves(b)), b"2" * 16)
     stage.pass_ms(500)
     assert WARNING_MISREAD_EXIT in decision(b, handle).warnings
