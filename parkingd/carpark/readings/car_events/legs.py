@@ -100,7 +100,10 @@ def ending_id(request: bytes) -> bytes:
 
 def is_withdrawn(stays: Stays, record: Stay | Tombstone) -> bool:
     """Whether a node has withdrawn this entry or exit."""
-    request = id_of(record)
+    return _is_id_withdrawn(stays, id_of(record))
+
+
+def _is_id_withdrawn(stays: Stays, request: bytes) -> bool:
     return withdrawal_id(request) in stays.requests or ending_id(request) in stays.requests
 
 
@@ -172,11 +175,16 @@ def withdraw(shared: NodeContext, record: Stay | Tombstone, now: Now) -> Event:
     event = replica.mint_at(body, time)
     if record.matched == MATCHED_NONE:
         replica.mint(removals.settlement(plate, request), shared.event_time_ms(now))
-    elif (since_ms := record.since) is not None:
+    elif (since_ms := record.since) is not None and not _ends_only_withdrawn(stays, record):
         ended = next(map(stays.request_effect, record.causes), None)
         gate = record.gate if ended is None else ended.gate
         _restore(shared, plate, _Ended(request, gate, since_ms), time + 1)
     return event
+
+
+def _ends_only_withdrawn(stays: Stays, tombstone: Tombstone) -> bool:
+    """Whether another node has withdrawn the entry whose stay this exit has ended."""
+    return bool(tombstone.causes) and all(_is_id_withdrawn(stays, it) for it in tombstone.causes)
 
 
 def mint_correction(
@@ -232,14 +240,14 @@ class _Ended(NamedTuple):
 
 def _replaced_by(stays: Stays, stay: Stay) -> _Ended | None:
     """The earlier stay that this one has replaced. A second reading of the same entry does not
-    count as a replacement."""
+    count as a replacement, and a withdrawn entry does not count as a stay."""
     entries = {dot_of(it) for it in stays.stays_of_cause(stay_cause(stay)) if not is_read_again(it)}
     left = stays.latest_tombstone_time(stay.plate)
     candidates = []
     for tombstone in stays.tombstones_of(stay.plate):
         if not is_of_removal(tombstone) or removals.replacing_entry(tombstone) not in entries:
             continue
-        for cause in tombstone.causes:
+        for cause in (it for it in tombstone.causes if not _is_id_withdrawn(stays, it)):
             effect = stays.request_effect(cause)
             if effect and effect.gate and left < effect.time < stay.time:
                 since_ms = physical_ms(effect.time)

@@ -633,3 +633,33 @@ def test_an_earlier_visit_does_not_make_a_corrected_entry_a_second_car(
     stage.heal()
     stage.pass_ms(5_000)
     assert inside(a, b) == []
+
+
+@pytest.mark.parametrize("verb", ["track", "back_out"])
+def test_an_entry_that_has_backed_out_elsewhere_is_not_restored_by_a_later_message(
+    stage: Stage, pair: tuple[Box, Box], verb: str
+) -> None:
+    a, b = pair
+    send(a, "exit", "KB2", "7", revision=0)
+    stage.partition("a")
+    send(a, "track", "KA1", "7", revision=1)
+    before = set(b.minted)
+    send(b, "back_out", "KB2", "7", revision=2)
+    a.receive_events(b, *sorted(set(b.minted) - before))
+    send(a, "track", "KA1", "7", revision=3)
+    send(a, verb, "KB2", "7", revision=4)
+    assert not a.shown("KA1")
+
+
+def test_a_withdrawn_exit_does_not_restore_an_entry_that_has_backed_out_elsewhere(
+    stage: Stage, pair: tuple[Box, Box]
+) -> None:
+    a, b = pair
+    send(a, "track", "KA1", "7")
+    stage.partition("a")
+    send(a, "exit", "KA1", "8", gate=2)
+    before = set(b.minted)
+    send(b, "back_out", "KA1", "7")
+    a.receive_events(b, *sorted(set(b.minted) - before))
+    send(a, "back_out", "KA1", "8", gate=2)
+    assert not a.shown("KA1")
