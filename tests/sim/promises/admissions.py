@@ -130,13 +130,14 @@ class AdmissionChecker:
 
     def _check_denied(self, machine: Machine, request: bytes, plate: str) -> None:
         """A retry must not be denied because of the stay that its first attempt recorded. A stay
-        that the node has minted in this turn may have followed the denial."""
+        that the node has minted or received in this turn may have followed the denial."""
         assert machine.node is not None
         checkers = self._cluster.checkers
         causes = {
             getattr(checkers.history.events[dot].body, "cause", None)
             for stay in machine.node.state.stays.visible(plate)
             if checkers.minted_ms.get(dot := (stay.origin, stay.seq)) != self._cluster.time_ms
+            and checkers.knew(machine, dot)
         }
         if causes == {request}:
             what = f"{machine.name} denies a retry for {plate} because of that request's own stay"
