@@ -11,6 +11,7 @@ from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import DOT_ORIGIN
 from parkingd.protocol.api.commands import Remove
 from parkingd.protocol.api.outcomes import Change
+from parkingd.protocol.cluster.lifecycle import founding
 from parkingd.protocol.context.node_context import from_wire, to_wire
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import (
@@ -87,6 +88,21 @@ def test_a_pending_stay_of_another_lot_is_recorded_unless_its_car_has_left_since
     orphan(stage, pack_record(stay))
     stage.pass_ms(3_000)
     assert bool(a.shown("KA1")) != has_left
+
+
+def test_the_next_slice_of_pending_stays_does_not_wait_for_a_heartbeat(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(founding, "IMPORT_ROWS_MAX", 1)
+    stage = Stage()
+    stays = {n: pack_record(Stay(n, 9, from_ms(WALL_MS), f"KA{n}", 1, None)) for n in range(1, 21)}
+    slow = {"heartbeat_ms": 5_000, "suspect_after_ms": 20_000, "dead_after_ms": 40_000}
+    (a,) = stage.found("a", gates=1, **slow)
+    b = stage.box("b", 2, **slow)
+    b.disk.restore(Image(pending=stays), noticed=False)
+    b.start(knows=["a"])
+    stage.pass_ms(7_500)
+    assert a.node.state.stays.visible_count == 20
 
 
 # --- clocks --------------------------------------------------------------------------------------

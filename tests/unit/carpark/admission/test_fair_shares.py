@@ -12,8 +12,9 @@ from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change, Lot
+from parkingd.protocol.wire.messages import Pull, Unreachable
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
-from tests.support.watching import ask_in, decision, serves, wait_until, warns
+from tests.support.watching import ask_in, decision, serves, state, wait_until, warns
 
 SPACES = 30
 
@@ -331,6 +332,18 @@ def test_the_shares_of_lanes_that_only_dial_out_add_up_without_their_office(cars
     stage.pass_ms(4_000)
     assert warns(a, WarningKind.SPACES_RESERVED, name="b")
     assert SPACES - 3 <= inside + arrive(stage, office, a, b, cars=20) <= SPACES + 3
+
+
+def test_spaces_for_a_live_member_cause_a_warning_although_another_cannot_dial_it() -> None:
+    stage = Stage()
+    a, b, _ = sharing(stage, "a", "b", "c")
+    stage.partition("c")
+    stage.pass_ms(4_000)
+    stage.holds = (Pull,)  # The reservation lasts until an exchange.
+    stage.heal()
+    wait_until(stage, lambda: state(a, "c") == "alive")
+    a.receive(b.sender(b.route), Unreachable(a.address.host, (PUB_PORT,), False, ("c",)))
+    assert warns(a, WarningKind.SPACES_RESERVED, name="c")
 
 
 def test_a_node_without_a_share_is_critical_until_the_last_member_is_forgotten() -> None:

@@ -113,6 +113,15 @@ def test_a_near_match_enters_and_leaves_as_the_listed_plate_at_any_node() -> Non
     assert [dict(it.detail)["read_as"] for it in lines] == ["AB123O", "A81230", "AB123"]
 
 
+def test_an_outdated_reading_of_a_passage_is_no_near_match() -> None:
+    (a,) = lot_with("a", nearmatch="on")
+    first = Track("AB1237", 1, bytes(16), passage=Passage(bytes(16), 0))
+    a.ask(first, Entry)
+    a.ask(RecordExit("AB1230", 1, None, passage=Passage(bytes(16), 1)), Exit)
+    late = a.ask(first, Entry)
+    assert (late.plate, late.warnings) == ("AB1230", ("superseded",))
+
+
 @pytest.mark.parametrize(
     ("setting", "reading", "reason"),
     [

@@ -41,7 +41,9 @@ def backdated(kind: str, time_ms: int) -> Command:
     return (Track if kind == "track" else RecordExit)("KA1", 1, REQUEST, time_ms)
 
 
-def with_a_slow_stay(stage: Stage, *, was_member: bool) -> tuple[Box, Box, int]:
+def with_a_slow_stay(
+    stage: Stage, *, was_member: bool, is_imported: bool = False
+) -> tuple[Box, Box, int]:
     """Node a has just received a stay that the slow clock of b stamped 30 s ago. ``was_member``: it
     has known b with a correct clock. Returns both nodes and the true time of the entry."""
     a, *_ = stage.found(*("ab" if was_member else "a"), gates=1)
@@ -54,7 +56,7 @@ def with_a_slow_stay(stage: Stage, *, was_member: bool) -> tuple[Box, Box, int]:
     b.start(knows=["a"])
     stage.pass_ms(6_000)
     came_ms = wall_ms(stage)
-    b.track("KA1")
+    b.submit(ImportRows((entry_row("KA1", came_ms),)) if is_imported else Track("KA1", 1, None))
     stage.pass_ms(30_000)
     stage.heal()
     wait_until(stage, lambda: bool(a.shown("KA1")))
@@ -76,6 +78,16 @@ def test_a_backdated_reading_spares_the_later_stay_of_a_slow_clock(kind: str, cl
     stage.pass_ms(15_000)
     assert len(a.shown("KA1")) == 1
     assert abs(since_ms(a, "KA1") - came_ms) < 1_000
+
+
+@pytest.mark.slow
+def test_a_backdated_entry_spares_an_imported_stay_whose_row_is_ahead_of_a_slow_clock() -> None:
+    stage = Stage()
+    a, b, came_ms = with_a_slow_stay(stage, was_member=False, is_imported=True)
+    a.submit(backdated("track", came_ms - 30_000))
+    b.skew_ms = 0
+    stage.pass_ms(15_000)
+    assert since_ms(a, "KA1") == came_ms
 
 
 @pytest.mark.slow
@@ -202,6 +214,21 @@ def test_a_reading_by_a_slow_clock_follows_a_record_from_before_the_boot(is_entr
     b.skew_ms = 0
     heal_and_sync(stage)
     assert bool(a.shown("KA1")) is bool(b.shown("KA1")) is is_entry
+
+
+def test_a_second_reading_by_a_slow_clock_follows_an_exit_with_the_time_of_the_entry() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    stage.partition("b")
+    b.track("KA1")
+    a.exit("KA1")
+    stage.pass_ms(1_000)
+    b.skew_ms = -4_500  # Too little for a repair.
+    b.start(knows=["a"])
+    b.submit(Track("KA1", 1, REQUEST, asked_ms=stage.mono_ms))
+    stage.pass_ms(5_000)
+    heal_and_sync(stage)
+    assert a.shown("KA1")
 
 
 def test_a_given_time_that_a_slow_clock_could_not_use_survives_a_restart() -> None:

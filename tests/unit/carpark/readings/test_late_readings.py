@@ -335,3 +335,36 @@ def test_a_restored_decision_keeps_a_stay_that_its_node_has_restamped_to_a_later
     b.skew_ms = 0
     stage.pass_ms(WAIT_MS_MAX + 2_000)
     assert a.shown("KA1")
+
+
+@pytest.mark.slow
+def test_a_postponed_reading_does_not_backdate_a_future_exit_that_followed_it() -> None:
+    stage = Stage()
+    a, b, asked_ms = with_future_stay(stage)
+    a.ask(RecordExit("KA1", 2, REQUEST, asked_ms=asked_ms), Exit, wait_ms=0)
+    reboot_apart(stage, b, HOUR_MS)
+    left_ms = wall_ms(stage)
+    left = b.exit("KA1")
+    stage.heal()
+    wait_until(stage, lambda: has_received(a, left))
+    b.pause()  # It restamps its exit only after the decision.
+    stage.pass_ms(WAIT_MS_MAX + 1_000)
+    b.wake(sockets_first=True)
+    stage.pass_ms(10_000)
+    assert physical_ms(a.node.state.stays.latest_tombstone_time("KA1")) == left_ms
+
+
+@pytest.mark.slow
+def test_a_late_entry_does_not_backdate_an_exit_that_only_a_slow_clock_made_future() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    asked_ms = stage.mono_ms
+    stage.pass_ms(3_000)
+    a.exit("KA1")
+    stage.pass_ms(1_000)
+    a.skew_ms = b.skew_ms = -HOUR_MS
+    stage.pass_ms(4_500)
+    a.ask(Track("KA1", 1, REQUEST, asked_ms=asked_ms), Entry)
+    a.skew_ms = b.skew_ms = 0
+    stage.pass_ms(15_000)
+    assert not a.shown("KA1")

@@ -7,6 +7,8 @@ import pytest
 from parkingd.protocol.api.commands import Command, Correct, RecordExit, Remove, Track
 from parkingd.protocol.values import removals
 from tests.support.concurrent_readings import play, stays_after_delivery
+from tests.support.scripted import Stage
+from tests.unit.protocol.clock.wrong_clocks import HOUR_MS, since_ms, wall_ms
 
 ENDINGS = {
     "exit": RecordExit("KA1", 1, None),
@@ -82,3 +84,38 @@ def test_replacements_by_older_versions_are_repaired_without_a_named_successor(
 ) -> None:
     monkeypatch.setattr(removals, "merged_into", lambda _, requests: tuple(requests))
     assert stays_after_delivery(*play(script)) == 1
+
+
+def test_a_removal_is_no_merge_into_the_misread_copy_that_precedes_it() -> None:
+    stage, (a, b, c) = play("a8 b8")
+    b.submit(Correct("KAI", "KA1", None))
+    assert stays_after_delivery(stage, [a, b, c]) == 1
+    a.submit(ENDINGS["remove"])
+    assert stays_after_delivery(stage, [a, b, c]) == 0
+
+
+@pytest.mark.parametrize("script", ["a1 b9 a9 b1", "a1 b2 a2 b1"], ids=["replaced", "read again"])
+def test_a_cycle_is_not_repaired_before_an_entry_of_it_has_arrived(script: str) -> None:
+    """Only the entries name the gate."""
+    stage, (a, b, c) = play(script)
+    for box in (a, b):
+        (merge,) = box.node.state.stays.tombstones_of("KA1")
+        c.receive_events(box, (merge.origin, merge.seq))
+    stage.pass_ms(1_500)
+    assert not c.shown("KA1")
+
+
+@pytest.mark.slow
+def test_the_repair_of_a_cycle_is_restamped_if_a_wrong_clock_has_stamped_the_cycle() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b", gates=1)
+    a.skew_ms = b.skew_ms = -HOUR_MS
+    stage.pass_ms(5_000)
+    came_ms = wall_ms(stage)
+    stage.auto_deliver = False
+    for box, request in ((a, b"1"), (b, b"2"), (a, b"2"), (b, b"1")):
+        box.track("KA1", request * 16)
+    a.skew_ms = b.skew_ms = 0
+    stage.pass_ms(250)
+    assert stays_after_delivery(stage, [a, b]) == 1
+    assert since_ms(a, "KA1") == pytest.approx(came_ms, abs=100)

@@ -306,3 +306,16 @@ def test_only_a_reading_is_delegated_after_its_client_has_given_up(
     assert bool(other.shown("KA1")) == (verb is Track)
     recover(stage, owner)
     assert owner.answer(handle) is not None
+
+
+def test_in_mode_strong_a_second_reading_keeps_its_stay_while_a_request_is_delegated(
+    stage: Stage,
+) -> None:
+    a, _ = stage.found("a", "b", admission="strong")
+    came = a.track("KA1")
+    stage.holds = (DelegatedRequest,)
+    a.observe(StorageFailed("disk full"))
+    a.submit(Track("KB2", 2, OTHER))
+    a.observe(StorageRecovered())
+    assert stage.waiting(DelegatedRequest)
+    assert a.track("KA1", REQUEST) == came

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from parkingd.protocol.api.commands import Leave
@@ -11,7 +13,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.members import ALIVE
 from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotHeader, SnapshotTrailer
 from tests.support.scripted import PORT, Box, Stage
-from tests.support.watching import candidates, state, status, warns
+from tests.support.watching import candidates, state, status, wait_until, warns
 
 ELSEWHERE = Address("10.9.9.9", PORT)
 
@@ -290,6 +292,30 @@ def test_a_snapshot_whose_sender_has_died_is_not_reported_as_stalled() -> None:
     for _ in range(25):
         stage.pass_ms(100)
         assert not warns(b, WarningKind.SNAPSHOT_STALLED)
+
+    stage.packets.clear()
+    stage.holds = (SnapshotHeader, SnapshotChunk, SnapshotTrailer)
+    a.start(knows=["b"])
+    wait_until(stage, lambda: bool(stage.waiting(SnapshotHeader)))
+    stage.pass_ms(500)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED), "the next transfer has not begun"
+
+
+def test_the_time_of_a_failed_join_does_not_add_to_a_stall() -> None:
+    stage, _ = a_node_with_a_trimmed_log()
+    stage.holds = (SnapshotTrailer,)
+    b = stage.box("b", 2).start(knows=["a"])
+    wait_until(stage, lambda: bool(stage.waiting(SnapshotTrailer)))
+    trailer = stage.waiting(SnapshotTrailer)[0]
+    stage.packets.clear()
+    stage.holds = (SnapshotChunk, SnapshotTrailer)
+    b.receive(trailer.sender, replace(trailer.message, records=trailer.message.records + 1))
+    b.pause()
+    stage.pass_ms(3_000)
+    b.wake(sockets_first=True)
+    wait_until(stage, lambda: bool(stage.waiting(SnapshotChunk)))
+    stage.pass_ms(2_500)
+    assert not warns(b, WarningKind.SNAPSHOT_STALLED)
 
 
 def test_the_wait_for_the_header_of_a_snapshot_is_no_stall() -> None:
