@@ -80,7 +80,9 @@ def test_replaced_settings_and_cookies_are_kept_until_a_purge() -> None:
         for path, state in before.items():
             assert f"is kept as /{path}.replaced-1;" in printed
             assert [*machine.files(f"{path}.replaced-1").values()] == [state]
-        assert "is kept as" not in machine.parkingd("install --journal-days 78")
+        machine.shell("head -c 32 /dev/urandom | base64 > /srv/cookie")
+        printed = machine.parkingd("install --journal-days 78 --cookie-file /srv/cookie")
+        assert re.findall(r"is kept as (\S+);", printed) == [f"{ETC}/cookie.replaced-2"]
 
         machine.parkingd("uninstall --purge", stdin=f"{NAME}\n")
         assert machine.files().keys() - blank.keys() == {"srv/cookie", "srv/cut.toml"}

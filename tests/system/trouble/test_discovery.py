@@ -47,6 +47,14 @@ def test_three_daemons_of_one_machine_without_peers_find_each_other(cluster: Clu
     assert len({daemon.read("lot")["lot"] for daemon in started}) == 1
 
 
+def test_a_peer_that_answers_the_version_check_is_not_listed_as_found_by_mdns(
+    cluster: Cluster,
+) -> None:
+    peer = f"127.0.0.1:{cluster.start('gary', lot=False).port}"
+    diane = cluster.start("diane", "--ephemeral", "--peer", peer, apart=True)
+    assert [item["source"] for item in diane.read("discover")["items"]] == ["static"]
+
+
 def test_three_machines_of_one_lan_find_each_other_by_mdns_alone(
     cluster: Cluster, network: Network
 ) -> None:
