@@ -160,7 +160,12 @@ class Keeper:
         return car
 
     def _imported(self, car):
-        """The car after the import. Only an explicit word of the file lifts a block by hand."""
+        """The car after the import. Only an explicit word of the file lifts a block by hand, or
+        replaces it with a block that ends earlier."""
+        is_replaced = self.layout.blocks_explicitly and car.has_row and car.is_blocked
+        is_running = car.last_day and car.last_day >= self._day
+        if is_replaced and is_running and car.is_blocked_by_hand(car.last_day):
+            return replace(car, last_day_blocked_by_hand=car.last_day)
         is_allowed = self.layout.allows_explicitly and car.has_row and not car.is_blocked
         if is_allowed and car.is_blocked_by_hand(self._day):
             history = "a car whose block by hand the file has lifted"
