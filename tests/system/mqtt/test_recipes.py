@@ -17,7 +17,7 @@ from parkingd.devices.barriers.stand_in import Received, StandInRelay
 from tests.support.certificates import make_certificate
 from tests.support.harness import Cluster, ctl_plain
 from tests.support.http import fetch
-from tests.support.markdown import FENCE, blocks, words
+from tests.support.markdown import FENCE, blocks_under, words
 from tests.support.polling import until
 from tests.system.mqtt.broker import Mosquitto
 from tests.system.mqtt.home_assistant import BUTTON, SWITCH, running
@@ -66,8 +66,10 @@ class Installer:
         self.apply(recipe(CAMERA).replace("hikvision", name))
 
     def apply(self, tables: str) -> None:
-        export, _, apply = blocks(PAGES / "devices.md", "sh")[0].splitlines()
-        FILE.write_text(self.type(export.removesuffix(f" > {FILE}")) + tables)
+        """Export, edit and apply. `test_careful_blocks.py` types the shell around the export."""
+        saving, apply = blocks_under(PAGES / "devices.md", "Export, edit, apply")
+        (export,) = re.findall(r"(sudo parkingd-ctl .*) > ", saving)
+        FILE.write_text(self.type(export) + tables)
         self.broker.messages.clear()
         self.type(apply)
         if re.search("plates.*topic", tables):  # The node connects again.
