@@ -33,10 +33,12 @@ def column_table(
     counts: defaultdict[tuple[str, str, str], Counter[str]] = defaultdict(Counter)
     denials: defaultdict[str, list[str]] = defaultdict(list)
     rows_having: Counter[str] = Counter()
+    filled = {it.reference for _, layout in tables for it in layout.columns if it.words}
     for records, layout in tables:
         rows = [it for it in records if it.line in lines]
         for it in layout.columns:
-            if layout.chosen.get(it) != IGNORE:
+            is_filled_elsewhere = not it.words and it.reference in filled
+            if layout.chosen.get(it) != IGNORE and not is_filled_elsewhere:
                 counts[it.reference, it.name, layout.meaning(it)].update(map(it.cell, rows))
                 denials[it.reference] += layout.doubtful_words(it)
                 rows_having[it.reference] += len(rows)

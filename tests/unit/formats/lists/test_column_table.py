@@ -155,6 +155,13 @@ def test_tables_share_a_line_and_a_missing_column_counts_as_empty():
     assert shown(json.dumps(cars))[1] == "access, as access: (empty) 2, allow 1"
 
 
+@pytest.mark.parametrize("header", ["Plate,,Name", "Plate,Xyz,Name"])
+def test_a_column_that_is_empty_in_one_table_has_one_line(header):
+    text = f"Plate,Xyz\nABC101,allowed\nABC102,allowed\n{header}\nABC103"
+    (line,) = (it for it in shown(text) if it.startswith("Xyz"))
+    assert line == "Xyz, as access: allowed 2, (empty) 1"
+
+
 @pytest.mark.parametrize("start", ["Auto,Until", "Plate,Until"])
 def test_a_refusal_has_the_table(start):
     with pytest.raises(RefusedList) as refused:
