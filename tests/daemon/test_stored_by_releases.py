@@ -25,12 +25,12 @@ from tests.support.samples import (
     is_in,
 )
 
-VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
+VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0")
 LOCAL = tuple(f"{version}/local" for version in VERSIONS)
 CAMERAS = tuple(f"{version}/cameras" for version in VERSIONS if version != "0.2.0")
 
 
-@pytest.fixture(params=(*LOCAL, *CAMERAS, "0.7.0/holidays"))
+@pytest.fixture(params=(*LOCAL, *CAMERAS, "0.7.0/holidays", "0.8.0/holidays"))
 def sample(request: pytest.FixtureRequest) -> Sample:
     return Sample(request.param)
 

@@ -8,7 +8,7 @@ from tests.support.samples import Sample
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["0.6.0", "0.7.0"])
+@pytest.mark.parametrize("version", ["0.6.0", "0.7.0", "0.8.0"])
 def test_a_database_of_format_4_keeps_its_settings_and_its_format(cluster, version):
     sample = Sample(f"{version}/timetables")
     path = sample.restore("gary", cluster) / "parkingd.db"
@@ -26,8 +26,9 @@ def test_a_database_of_format_4_keeps_its_settings_and_its_format(cluster, versi
 
 
 @pytest.mark.slow
-def test_a_database_of_format_5_keeps_its_holidays_its_hours_and_its_format(cluster):
-    sample = Sample("0.7.0/holidays")
+@pytest.mark.parametrize("version", ["0.7.0", "0.8.0"])
+def test_a_database_of_format_5_keeps_its_holidays_its_hours_and_its_format(cluster, version):
+    sample = Sample(f"{version}/holidays")
     path = sample.restore("gary", cluster) / "parkingd.db"
     gary = sample.start(cluster, "gary", "--data-dir", path.parent)
     found = {it["key"]: it["value"] for it in gary.read("settings")["items"]}
