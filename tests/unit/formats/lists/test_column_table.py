@@ -162,6 +162,10 @@ def test_a_column_that_is_empty_in_one_table_has_one_line(header):
     assert line == "Xyz, as access: allowed 2, (empty) 1"
 
 
+def test_a_column_that_is_empty_in_all_rows_has_its_line():
+    assert line_of(["", ""]) == "Xyz, not used: (empty) 2"
+
+
 @pytest.mark.parametrize("start", ["Auto,Until", "Plate,Until"])
 def test_a_refusal_has_the_table(start):
     with pytest.raises(RefusedList) as refused:
