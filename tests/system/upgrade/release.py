@@ -20,6 +20,7 @@ COMMITS: Final = {
     "0.5.0": "1124d61d",
     "0.6.0": "660bb70d",
     "0.7.0": "1459f69f",
+    "0.8.0": "2c285946",
 }
 """Version -> its commit. The tools and the manual take the commits from here, because a clone may
 have no tags. The programs of 0.2.0 report their version as 0.2.0.dev0."""
