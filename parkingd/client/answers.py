@@ -1,8 +1,7 @@
 """Answers as typed objects: the JSON objects of `parkingd-ctl --json`, field by field.
 
 A time is a `datetime` in UTC, and a list is a tuple. `docs/reference/json.md` describes the fields.
-A field that an older daemon does not send has its default. A field that only a newer daemon sends
-is ignored.
+A field that the daemon does not send has its default, and an unknown field is ignored.
 """
 
 from __future__ import annotations
@@ -88,10 +87,10 @@ class Decision(Answer):
     owner: str | None
     free: int | None
     fence: Fence | None = None
-    request: str | None = None
+    warnings: tuple[str, ...] = ()
     hint: str = ""
     group: str = ""
-    warnings: tuple[str, ...] = ()
+    request: str | None = None
     barrier: str | None = None
 
     def __bool__(self) -> bool:
@@ -206,19 +205,11 @@ class LotCounts:
     lot: str
     spaces: int
     inside: int
+    listed: int = 0
     free: int
     overbooked: int
     state: str
     admission: str
-    conflicts: int
-    conflict_plates: tuple[str, ...]
-    thresholds: Thresholds | None = None
-    gate_names: Mapping[str, str] = field(default_factory=dict)
-    kept: Mapping[str, int] = field(default_factory=dict)
-    groups: tuple[GroupSpaces, ...] = ()
-    free_for_all: int | None = None
-    listed: int = 0
-    warnings: tuple[str, ...] = ()
     admit: str = "all"
     admit_source: str | None = None
     admit_until: datetime | None = None
@@ -228,8 +219,16 @@ class LotCounts:
     is_holiday: bool = False
     closed_to_visitors: bool = False
     needs_version: str | None = None
+    thresholds: Thresholds | None = None
+    kept: Mapping[str, int] = field(default_factory=dict)
+    groups: tuple[GroupSpaces, ...] = ()
+    free_for_all: int | None = None
+    gate_names: Mapping[str, str] = field(default_factory=dict)
     time_zone: str | None = None
     time_zone_rule: str | None = None
+    conflicts: int
+    conflict_plates: tuple[str, ...]
+    warnings: tuple[str, ...] = ()
     parts: CountParts | None = None
     limits: tuple[GroupLimit, ...] = ()
 
@@ -261,9 +260,9 @@ class VehicleList(ListAnswer[Stay]):
 class Vehicle(ListAnswer[Stay]):
     """The stays of one plate. It is true if the car is inside."""
 
-    items: tuple[Stay, ...]
     plate: str
     inside: bool
+    items: tuple[Stay, ...]
     warnings: tuple[str, ...] = ()
 
     def __bool__(self) -> bool:
@@ -458,11 +457,11 @@ class Status(Answer):
     lot: LotCounts | None
     members: Mapping[str, int]
     gates: GateCounts
+    warnings: tuple[str, ...] = ()
     counters: Mapping[str, int]
     journal: Mapping[str, int]
     versions: tuple[VersionNodes, ...] = ()
     majority: Majority | None = None
-    warnings: tuple[str, ...] = ()
     warning_codes: tuple[str, ...] = ()
     warning_remedies: tuple[str, ...] = ()
     verdict: Verdict | None = None
@@ -547,9 +546,9 @@ class ReplicaList(ListAnswer[Replica]):
 class Candidate:
     """One address that discovery proposed."""
 
+    source: str
     address: str
     name: str | None
-    source: str
     state: str
     detail: str
 
@@ -827,10 +826,10 @@ class Change(Answer):
 
     closed: tuple[Dot, ...]
     created: tuple[Dot, ...]
-    what: str = ""
-    settings: tuple[SettingChange, ...] = ()
     warnings: tuple[str, ...] = ()
     remarks: tuple[Remark, ...] = ()
+    what: str = ""
+    settings: tuple[SettingChange, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

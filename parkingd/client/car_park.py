@@ -97,14 +97,14 @@ from parkingd.client.operations.expired_plates import remove_expired
 from parkingd.client.operations.export import export, export_list
 from parkingd.client.operations.journal_pages import Selection
 from parkingd.client.operations.past_pages import past_pages
-from parkingd.core.events.terms import Terms
+from parkingd.core.cars.tickets import Ticket
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.saved import saved_text
 from parkingd.formats.documents.document_values import Document, ms_of
 from parkingd.formats.lists.import_rows import (
     SentRow,
     in_batches,
-    listed_row,
+    period_rows,
     texts_of,
     timed_rows,
 )
@@ -577,12 +577,19 @@ class Requests:
         """Add or update many entries. Unchanged entries are skipped, and other plates stay."""
         rows: list[SentRow] = []
         for line, it in enumerate(entries, 1):
-            terms = Terms(
-                _bound_ms(it.valid_from), it.days, it.hours, it.zone, it.permit, it.holder
+            period = Ticket(
+                is_denied=it.deny,
+                until_ms=_bound_ms(it.until),
+                group=it.group,
+                reason=it.reason,
+                from_ms=_bound_ms(it.valid_from),
+                days=it.days,
+                hours=it.hours,
+                zone=it.zone,
+                permit=it.permit,
+                holder=it.holder,
             )
-            rows.append(
-                listed_row(line, it.plate, it.deny, _bound_ms(it.until), it.group, it.reason, terms)
-            )
+            rows += period_rows(line, it.plate, [period])
         if not rows:
             raise Refused("usage", "the list of plates is empty")
         return self._import("list_rows", in_batches(rows, texts_of))

@@ -96,9 +96,8 @@ class Listener:
         """The descriptor that is readable while `exchange` has something to do."""
         return self._selector.fileno()
 
-    def exchange(self) -> bool:
-        """Accept, read and write without blocking. True if all pending input was read."""
-        is_all = True
+    def exchange(self) -> None:
+        """Accept, read and write without blocking."""
         for key, events in self._selector.select(0):
             client: Client | None = key.data
             if client is None:
@@ -106,9 +105,8 @@ class Listener:
                 continue
             if events & selectors.EVENT_WRITE:
                 self._flush(client)
-            if events & selectors.EVENT_READ:
-                is_all &= not client.parser.messages and self._read(client) < READ_BYTES
-        return is_all
+            if events & selectors.EVENT_READ and not client.parser.messages:
+                self._read(client)
 
     def take(self) -> tuple[Client, bytes | None] | None:
         """The next buffered request, round-robin over clients: see `ZmtpSession.messages`."""
@@ -185,14 +183,14 @@ class Listener:
             self._selector.register(connection, selectors.EVENT_READ, client)
             self._write(client, GREETING)
 
-    def _read(self, client: Client) -> int:
-        """Read from a client whose requests were all taken. Returns the number of bytes."""
+    def _read(self, client: Client) -> None:
+        """Read from a client whose requests were all taken."""
         try:
             data = client.socket.recv(READ_BYTES)
             if answer := client.parser.feed(data):
                 self._write(client, answer)
         except BlockingIOError:
-            return 0
+            return
         except OSError:
             data = b""
         except WireError as error:
@@ -202,7 +200,6 @@ class Listener:
             self._with_requests.append(client)
         if not data:
             self._disconnect(client)
-        return len(data)
 
     def _write(self, client: Client, data: bytes) -> bool:
         if client.is_gone:

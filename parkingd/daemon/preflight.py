@@ -4,7 +4,7 @@ A check has one of three results:
 
 - An *error* (ConfigError is raised): the daemon cannot start.
 - A *fault* (ConfigError is returned): the daemon can start, but a part of it cannot work. The
-  daemon logs a warning, because earlier versions started too. ``--check-config`` refuses.
+  daemon logs a warning, so that its other lanes work. ``--check-config`` refuses.
 - A *warning*: the configuration can work, but is probably a mistake.
 
 Invariant: nothing here changes a file or takes a TCP port, so the checks can run beside the daemon

@@ -129,6 +129,8 @@ class SqliteStore:
     """The store of a node with a data directory. Made by `open`."""
 
     def __init__(self, database: Database, data_dir: DataDir, on_fact: OnFact) -> None:
+        self.pending = database.pending
+        """The packed stays of an unfinished merge: see `migrations.unfinished_merge`."""
         self._database = database
         self._data_dir = data_dir
         self._on_fact = on_fact
@@ -237,6 +239,15 @@ class SqliteStore:
         """Finish the erasures of the submitted batches without rests. ``on_done`` is called as for
         `read_journal`, with None when no line has their plates."""
         self._queue.put(_Work(_ERASE, _finish_erasures, on_done))
+
+    def clear_pending(self) -> None:
+        """Delete the `pending` stays from the file. After a failure, the next start finds them."""
+
+        def clear(_: History) -> Steps[None]:
+            self._database.clear_pending()
+            yield
+
+        self._queue.put(_Work("delete the pending stays", clear, lambda _: None))
 
     def close(self, timeout_s: float) -> bool:
         """Commit the queued batches, unless commits fail, and close the file. An erasure gets

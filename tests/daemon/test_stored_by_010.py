@@ -13,7 +13,9 @@ from typing import Any
 
 import pytest
 
+from parkingd.storage.state.pages import read_tables
 from tests.support.harness import Cluster, Daemon, agree
+from tests.support.polling import until
 from tests.support.samples import Sample, is_in
 
 SAMPLE = Sample("0.1.0")
@@ -68,4 +70,9 @@ def test_cars_pending_from_an_interrupted_merge_are_inside(cluster: Cluster) -> 
     diane = SAMPLE.start(cluster, "diane", "--data-dir", path)
     SAMPLE.start(cluster, "joe").wait_for("members=2", "synced")
     diane.wait_for(f"inside={len(SAID['pending'])}")
+    assert is_in(SAID["pending"], items(diane, "vehicles"))
+    until(lambda: not read_tables(path / "parkingd.db", ("pending",))[1].get("pending"), "no rows")
+    diane.stop()
+    diane = SAMPLE.start(cluster, "diane", "--data-dir", path)
+    assert "database_damaged" not in diane.read("status")["warning_codes"]
     assert is_in(SAID["pending"], items(diane, "vehicles"))

@@ -10,9 +10,11 @@ corrected by misread exits and by hand; from 0.4.0 on also a ticket with a holde
 from __future__ import annotations
 
 import json
+from hashlib import blake2b
 
 import pytest
 
+from parkingd.core.lot.levels import lot_level
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.replica.replica import Replica
 from parkingd.storage.disk.data_dir import DataDir
@@ -40,13 +42,30 @@ def gary(cluster: Cluster, sample: Sample) -> Daemon:
     return sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
 
 
+def level_4_checksum(state):
+    """The checksum of the stays and the lot metadata, as versions up to 0.4.0 computed it."""
+
+    def hashed(parts):
+        return blake2b(b"".join(parts), digest_size=16).digest()
+
+    events, texts = state.metadata.events, []
+    for key in sorted(it for it in events if it[0] in ("found", "setting", "claim")):
+        event = events[key]
+        body = tuple(event.body)[: 3 if key[0] == "setting" else None]
+        texts.append(repr((key, event.time, event.origin, body)).encode())
+    return hashed([state.stays.sums.identities.to_bytes(16, "big"), hashed(texts)])
+
+
 def test_the_stored_record_has_the_checksum_that_the_release_showed(cluster, sample):
     """The root of a running node changes as soon as it has recorded its level."""
     data_dir = DataDir.open(sample.restore("gary", cluster), cluster="default", name="gary")
     store, stored = SqliteStore.open(data_dir, wall_ms=0, on_fact=lambda _: None)
     store.close(timeout_s=60)
-    replica = Replica(NodeSettings(name="gary"), stored)
-    assert replica.state.combined_checksum().hex() == sample.answers["root"]
+    state = Replica(NodeSettings(name="gary"), stored).state
+    checksum = (
+        level_4_checksum(state) if lot_level(state.metadata) < 5 else state.combined_checksum()
+    )
+    assert checksum.hex() == sample.answers["root"]
 
 
 @pytest.mark.slow

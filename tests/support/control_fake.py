@@ -11,6 +11,7 @@ from pathlib import Path
 from parkingd.control.server import ControlServer
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow, LimitRow
+from parkingd.core.lot.levels import OLDEST_READER
 from parkingd.protocol.api import notify_commands as notify
 from parkingd.protocol.api.commands import (
     ApplyDevices,
@@ -337,6 +338,7 @@ _LOT = Lot(
     groups=(GroupRow("season", 80, 1),),
     limits=(LimitRow("season", 90, 1, 0),),
     free_for_all=20,
+    needs_version=OLDEST_READER,
 )
 _REPLICAS = ReplicaList(
     (

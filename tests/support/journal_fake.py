@@ -28,8 +28,8 @@ class JournalDaemon(StandIn):
     def __init__(self, path: Path) -> None:
         self.events: list[dict[str, Any]] = []
         self.to_come: list[dict[str, Any]] = []
-        self.copies: list[dict[str, Any]] | None = None
-        """Newest first. None: the daemon is too old for the verb ``past``."""
+        self.copies: list[dict[str, Any]] = []
+        """Newest first."""
         self.journal = "0a"
         self.answers = True
         self.asked: list[dict[str, Any]] = []
@@ -54,9 +54,6 @@ class JournalDaemon(StandIn):
             self._waiting.append((link, request, time.monotonic() + wait_s))
 
     def _past(self, request: Request) -> Reply:
-        if self.copies is None:
-            error = {"code": "usage", "reason": "unknown verb 'past'", "hint": ""}
-            return Reply(request.id, False, "Error", "gary", NOON_MS, error)
         args: dict[Any, Any] = dict(request.args)
         body = {"items": self.copies[: args["limit"]], "next": None}
         return Reply(request.id, True, "PastList", "gary", NOON_MS, body)

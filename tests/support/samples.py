@@ -10,6 +10,7 @@ import fcntl
 import json
 import os
 import sqlite3
+import sys
 import time
 from contextlib import closing
 from datetime import datetime
@@ -23,6 +24,7 @@ from tests.support.harness import Cluster, Daemon, with_clock_ahead
 GOLDEN: Final = ROOT / "tests/support/golden"
 PLAIN_FILES: Final = ("identity", "incarnation")
 """The files of a data directory besides its database."""
+BACKUP_FILE: Final = "backup.db.gz"
 
 
 class Sample:
@@ -47,11 +49,15 @@ class Sample:
             connection.commit()
         return path
 
-    def start(self, cluster: Cluster, name: str, *flags: str | Path) -> Daemon:
-        """A daemon of this version whose clock is set back to the time of the sample. In the boot
+    def start(
+        self, cluster: Cluster, name: str, *flags: str | Path, python: str = sys.executable
+    ) -> Daemon:
+        """A daemon whose clock is set back to the time of the sample. In the boot
         that made the sample, it would notice that and restamp the cars."""
         stopped_s = datetime.fromisoformat(self.answers["log"][-1]["time"]).timestamp()
-        command = with_clock_ahead(int(stopped_s + 300 - time.time()), is_rebooted=True)
+        command = with_clock_ahead(
+            int(stopped_s + 300 - time.time()), is_rebooted=True, python=python
+        )
         return cluster.start(name, *flags, command=command)
 
 

@@ -20,7 +20,6 @@ import selectors
 import sys
 import threading
 from asyncio import base_events, events, selector_events
-from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
 from types import FrameType
@@ -30,9 +29,6 @@ EVENT_LOOP: Final = frozenset(
     it.__file__ for it in (base_events, events, selector_events, selectors)
 )
 
-JOURNAL_PULL: Final = ("journal_sync.pull", "past_exchange.copying")
-"""The module that compares journals, and its name up to version 0.5.0."""
-
 
 def calls_of(folder: Path, pid: int) -> int:
     """The calls of this process so far."""
@@ -41,11 +37,7 @@ def calls_of(folder: Path, pid: int) -> int:
 
 def _postpone_periodic_work() -> None:
     vars(import_module("parkingd.storage.maintenance"))["CHECK_PAUSE_S_MIN"] *= 1_000
-    for name in JOURNAL_PULL:
-        with suppress(ModuleNotFoundError):
-            vars(import_module(f"parkingd.protocol.history.{name}"))["ROUND_MS"] *= 1_000
-            return
-    sys.exit("this version has none of the modules in JOURNAL_PULL")
+    vars(import_module("parkingd.protocol.history.journal_sync.pull"))["ROUND_MS"] *= 1_000
 
 
 def main() -> None:

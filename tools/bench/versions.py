@@ -1,4 +1,4 @@
-"""Selects the version whose programs the benchmark starts: a release, or the working tree."""
+"""Selects the version whose programs the benchmark starts: the previous release, or the tree."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from functools import cache
 from pathlib import Path
 from typing import Final
 
-from tests.system.upgrade.release import COMMITS, installed
+from tests.system.upgrade.release import PREVIOUS, installed
 from tools.bench.figures import Unavailable
 from tools.bench.processes import Lot
 
 TREE: Final = "tree"
-VERSIONS: Final = (*COMMITS, TREE)
+VERSIONS: Final = (PREVIOUS, TREE)
 
 CTL_SCRIPT: Final = """#!{python}
 import re, sys

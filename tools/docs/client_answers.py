@@ -1,7 +1,7 @@
 """Generates the classes of `parkingd.client.answers` from the outcomes.
 
 A class has the JSON keys of its outcome, with the types that `answer_of` reads and the defaults of
-the outcome. The tables here list only where the released interface departs from that rule, so a new
+the outcome. The tables here list only where the Python interface departs from that rule, so a new
 answer or a new field needs no entry.
 """
 
@@ -19,17 +19,12 @@ from parkingd.formats.documents.document_values import SPARSE_COLUMNS
 from parkingd.formats.documents.documents import form_or_type, json_fields
 from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
-from tests import ROOT
 
 BEGIN: Final = (
     "# --- generated from parkingd.protocol.api.outcomes by python -m tools.docs: do not edit\n"
 )
 END: Final = "# --- end of the generated classes\n"
 
-RELEASED: Final[dict[str, dict[str, str]]] = json.loads(
-    (ROOT / "tests/support/golden/0.2.0/python-answers.json").read_text(encoding="utf-8")
-)
-"""Class -> field -> type and default, in version 0.2.0. These fields keep their order."""
 
 _ANSWERS: Final = (
     *get_args(outcomes.Outcome),
@@ -139,8 +134,7 @@ class _Module:
 
     def _add(self, name: str, summary: str, lines: list[str], *, is_answer: bool = False) -> None:
         fields = {line.partition(":")[0]: line for line in lines}
-        released = [field for field in RELEASED.get(name, ()) if field in fields]
-        body = [fields[field] for field in dict.fromkeys((*released, *fields))]
+        body = list(fields.values())
         base = "(Answer)" if is_answer else ""
         if is_answer and "items" in fields:
             base = f"(ListAnswer[{fields['items'].partition('[')[2].partition(',')[0]}])"

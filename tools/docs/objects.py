@@ -14,6 +14,7 @@ import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
+from parkingd import __version__
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.outcomes import Failure, Outcome
@@ -25,6 +26,7 @@ from tools.docs.reference import WIDTH
 STATUS: Document = json.loads(Path(__file__).with_name("status.json").read_text("utf-8"))
 """The output of ``parkingd-ctl status --json``, without ``lot`` and the four common fields. The
 node was started with ``--spaces 120``, and has joined a lot of 100 spaces."""
+STATUS["versions"][0]["version"] = __version__
 
 _REFUSAL = Failure("unknown_gate", "the lot has 4 gates, not 9", "parkingd-ctl gates lists them")
 

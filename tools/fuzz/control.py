@@ -14,10 +14,7 @@ from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.event_types import EVENT_TYPES
-from tests import ROOT
 from tools.fuzz.target import Target, expanded, head_and_rest, in_pieces
-
-GOLDEN: Final = ROOT / "tests/support/golden" / "control-1.txt"
 
 
 def _session(pieces: Iterable[bytes], *, is_client: bool) -> object:
@@ -80,8 +77,8 @@ def _frame_seeds() -> Iterator[bytes]:
     for name, verb in VERBS.items():
         args = {argument.name: _example(argument) for argument in verb.arguments}
         yield control_wire.encode_request(Request(1, name, args, 1_000, 2, 1))
-    lines = GOLDEN.read_text().splitlines()
-    yield from (bytes.fromhex(line[2:]) for line in lines if line.startswith("> "))
+        needed = {it.name: args[it.name] for it in verb.arguments if it.is_required}
+        yield control_wire.encode_request(Request(1, name, needed, 1_000))
     yield control_wire.encode_reply((1, True, "Note", "gary", 1, {"code": "a"}, "UTC UTC0"))
 
 

@@ -4,7 +4,7 @@
 Some products send further *candidates* beside their best reading. If the lot can make nothing of
 the best reading, and exactly one candidate is a listed plate, that candidate takes its place. The
 node that has the message chooses before anything is decided. So the owner of the gate gets an
-ordinary request, and may run an older version.
+ordinary request.
 """
 
 from __future__ import annotations

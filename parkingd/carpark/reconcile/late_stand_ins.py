@@ -3,8 +3,7 @@
 A car enters by tag on one side of a partition, and leaves under its plate on the other. No
 tombstone hides the stay of the tag, so an event must end it: the removal by which an operator
 settles the exit of a similar plate. Its request id is derived from that of the exit, so several
-nodes may write it. The same repair serves buffered entries, imports, and the exits that a node of
-version 0.6.0 has recorded.
+nodes may write it. The same repair serves buffered entries and imports.
 """
 
 from __future__ import annotations

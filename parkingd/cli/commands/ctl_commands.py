@@ -74,8 +74,7 @@ def _back_out(session: Session) -> int:
 
 
 def _reading(session: Session) -> dict[str, Any]:
-    """The request arguments for a plate reading. Arguments that the user has not given are left
-    out, because an older daemon rejects an argument that it does not know."""
+    """The request arguments for a plate reading, without those that the user has not given."""
     given = session.args
     args = {"plate": session.plate, "gate": given.gate}
     args |= {"passage": given.passage, "revision": given.revision}

@@ -149,9 +149,9 @@ def _shared_pages(session: Session, chosen: Selection, coverage: _Coverage) -> _
 
 def _copies(ask: Ask, chosen: Selection, limit: int | None) -> list[Document] | Trouble:
     """The events that this node has only as copies from the journals of other nodes. Empty for an
-    older or ephemeral node."""
+    ephemeral node."""
     found = newest_past(ask, chosen, limit, only_copies=True)
-    if isinstance(found, Trouble) and found.code in (ErrorCode.USAGE, ErrorCode.STORAGE_FAILED):
+    if isinstance(found, Trouble) and found.code == ErrorCode.STORAGE_FAILED:
         return []
     return found
 

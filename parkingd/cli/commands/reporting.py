@@ -59,7 +59,7 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
         session.note("known_since", text, "`journal_days` sets how long a node keeps it")
     if upgraded := found["groups_since"]:
         text = f"cars that came before {local_time(upgraded)} may lack their group"
-        session.note("groups_since", text, "only nodes of version 0.6.0 or later record it")
+        session.note("groups_since", text, "a node did not record groups before its upgrade")
     if found["is_copying"]:
         text = "cars may be missing, because this node is still copying the journal"
         session.note("copying", text, "`wait --for past` waits for the copy")

@@ -20,9 +20,9 @@ from parkingd.cli.demo.lanes import HOST, Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
-from parkingd.core.events.terms import Terms
+from parkingd.core.cars.tickets import Ticket
 from parkingd.core.time.zones import DAY_MS
-from parkingd.formats.lists.import_rows import listed_row
+from parkingd.formats.lists.import_rows import period_rows
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
@@ -62,7 +62,7 @@ class DemoOffice:
         rows = []
         for row, (plate, holder) in enumerate((holders | {DRIVER: "Example Ltd"}).items(), 1):
             until_ms = wall_ms() + (7 + row % 358) * DAY_MS
-            rows.append(listed_row(row, plate, False, until_ms, "", "", Terms(holder=holder)))
+            rows += period_rows(row, plate, [Ticket(until_ms=until_ms, holder=holder)])
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             self._lanes.call(NAMES[0], "list_rows", {"rows": rows[start : start + IMPORT_ROWS_MAX]})
         self._lanes.call(NAMES[0], "set_admit", {"admit": "known"})

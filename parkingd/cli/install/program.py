@@ -86,13 +86,18 @@ def announce() -> bool:
         print(f"This is the service's own parkingd {own}, so the program stays as it is.")
         print("To upgrade, type `parkingd install` without sudo in the new version's environment.")
         return False
-    old = current.name.rpartition("-")[0]
+    old = installed_version()
     replaces = f" over {old}" if old else ""
     print(f"Installing parkingd {own} from {sys.prefix}{replaces}.")
-    return _version_order(own) < _version_order(old)
+    return version_order(own) < version_order(old)
 
 
-def _version_order(version: str) -> tuple[list[int], bool]:
+def installed_version() -> str:
+    """The version of the copy that is in use; empty if there is none."""
+    return CURRENT.resolve().name.rpartition("-")[0]
+
+
+def version_order(version: str) -> tuple[list[int], bool]:
     """The sort key of a version. A development version precedes its release."""
     numbers = [int(it) for it in re.findall(r"\d+", version)[:3]]
     is_release = re.search("dev|rc", version) is None

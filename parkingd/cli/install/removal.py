@@ -116,7 +116,7 @@ def _ask_for_peers() -> _Peers | None:
 
 
 def _is_record_copied(park: CarPark) -> bool:
-    with contextlib.suppress(Error):  # An old release does not know the condition `past`.
+    with contextlib.suppress(Error):  # The node may not respond.
         if park.wait("synced", "past", timeout=5) and (past := park.status().past):
             return past.text != ONLY_DISK
     return False

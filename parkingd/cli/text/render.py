@@ -57,7 +57,7 @@ _COLUMNS: Final[Mapping[str, str]] = {
     "Checkup": "state check code text remedy",
 }
 """The columns of a kind. An entry selects and orders the fields, and keeps the TSV header the same
-for an empty list or an older daemon. A kind without an entry gets a column for each field of its
+for an empty list. A kind without an entry gets a column for each field of its
 ``items``; a document without ``items`` gets a line for each field."""
 
 _TIMES: Final = frozenset(
@@ -444,7 +444,7 @@ def _thresholds(percent: Document) -> str:
 
 
 def _versions(groups: Sequence[Document]) -> str:
-    """``0.1.0 (larry), 0.2.0 (gary, harry)``."""
+    """Each version with its nodes in parentheses."""
     return ", ".join(map(_text, groups))
 
 

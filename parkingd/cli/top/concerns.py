@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.cli.top.phrases import with_node_named
-from parkingd.client.answers import EqualNodes, Member, Status
+from parkingd.client.answers import EqualNodes, Status
 from parkingd.formats.documents.warning_rows import warning_rows
-from parkingd.protocol.api.verdict import WAITING, verdict_of
+from parkingd.protocol.api.verdict import WAITING
 
 GRACE_S: Final = 10.0
 """The default grace period. A restarting daemon is usually back within 5 s."""
@@ -55,18 +55,16 @@ class Concern(NamedTuple):
         return self.lasted_s >= self.grace_s
 
 
-def of_status(status: Status, members: Sequence[Member]) -> Iterator[Concern]:
+def of_status(status: Status) -> Iterator[Concern]:
     """A concern for each warning of the node, the most severe first. A node that has no warning but
     waits, for example for a silent member, gets one concern for that wait."""
     for row in warning_rows(status.warnings, status.warning_codes, status.warning_remedies):
         advice = "act now" if row.is_critical else NEEDS_ATTENTION
         text, remedy = (with_node_named(it, status.node) for it in (row.text, row.remedy))
         yield Concern(f"warning {row.code}", text, advice, remedy, row.is_critical, grace_s=0.0)
-    silent = [member.name for member in members if member.state in ("suspect", "dead")]
-    verdict = status.verdict or verdict_of(
-        (), ready=status.ready, synced=status.synced, silent=silent, are_gates_served=True
-    )
-    if verdict.state == WAITING and status.isolated_s is None:  # The header shows an isolation.
+    verdict = status.verdict
+    if verdict and verdict.state == WAITING and status.isolated_s is None:
+        # During an isolation, the header gives the reason.
         yield Concern(WAITING, with_node_named(verdict.text, status.node), NEEDS_ATTENTION)
 
 

@@ -11,6 +11,7 @@ from collections import Counter
 from itertools import pairwise
 from typing import Any, Final
 
+from parkingd import __version__
 from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
@@ -254,7 +255,7 @@ _MEMBERS: Final = [
         "last_heard_s": heard_s,
         "rtt_ms": rtt_ms,
         "gates": gates,
-        "version": "0.5.0",
+        "version": __version__,
         "address": address,
         "incarnation": 1,
     }

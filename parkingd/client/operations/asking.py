@@ -2,7 +2,7 @@
 
 A *procedure* is a command that needs several requests, or that computes its response from one: a
 search, a report, an export. Each is written once, against `Ask`, and `parkingd-ctl`, the Python
-interface and the HTTP API all call it. It runs in the client, so it also works with older daemons.
+interface and the HTTP API all call it.
 
 A procedure that can return many items passes them to ``take_items`` page by page, as
 `ControlClient.call` does. Procedures raise UsageError for invalid arguments.

@@ -31,7 +31,7 @@ class StaySums:
     """Two sums of 128-bit hashes over a set of stays."""
 
     identities: int = 0
-    """The sum over dot, time, gate and plate. The checksum of level 4 has only this sum."""
+    """The sum over dot, time, gate and plate."""
     details: int = 0
     """The sum over the fields of `identities`, and also the cause and the extra."""
 

@@ -74,8 +74,8 @@ class Ticket(NamedTuple):
 
     @property
     def booked(self) -> Booking | None:
-        """The booking of which this period is a piece. Version 0.6.0 copies the field to other
-        periods of the plate, so it counts only if the period allows what the booking asked for."""
+        """The booking of which this period is a piece. Version 0.6.0 has stored the field in other
+        periods of the plate too, so it counts only if the period allows what was booked."""
         if self.booking is None or self.is_denied:
             return None
         group, from_ms, until_ms = self.booking

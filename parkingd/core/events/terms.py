@@ -68,19 +68,18 @@ class Terms(NamedTuple):
     permit: str = ""
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
-    """Whose ticket it is. No rule depends on it, and version 0.3.0 drops it."""
+    """Whose ticket it is. No rule depends on it."""
     booking: Booking | None = None
     """The booking of which the entry is a piece. Read it through `Ticket.booked`."""
     block_source: str = ""
-    """What has set the entry, if it is a block: see `core.cars.blocks`. Version 0.7.0 copies the
-    field to other periods of the plate, so it means nothing in a period that allows the plate."""
+    """What has set the entry, if it is a block: see `core.cars.blocks`. The field means nothing in
+    a period that allows the plate, although a stored period may have it."""
     unknown: tuple[object, ...] = ()
     """The fields that a later version has appended. They are stored, and have no effect."""
 
     @property
     def packed(self) -> tuple[object, ...]:
-        """The terms as they are encoded in events and records. An empty holder is omitted, which
-        gives the format of version 0.3.0."""
+        """The terms as they are encoded in events and records. An empty holder is omitted."""
         required = self.from_ms, self.days, self.hours, self.zone, self.permit
         if self.holder or self.appended:
             return (*required, self.holder, *self.appended)
@@ -88,8 +87,7 @@ class Terms(NamedTuple):
 
     @property
     def appended(self) -> tuple[object, ...]:
-        """The encoded fields after the holder. Since 0.6.0, a node keeps those that it does not
-        know."""
+        """The encoded fields after the holder. A node keeps those that it does not know."""
         if self.block_source or self.unknown:
             return (tuple(self.booking or ()), self.block_source, *self.unknown)
         return (tuple(self.booking),) if self.booking else ()

@@ -12,9 +12,9 @@ The tombstone removes its id by existing, whatever its value and time. So no con
 merge and no wrong clock undoes a removal. A new link or role is a removal and a new id. A person's
 own change of password keeps the id, so that it cannot outlive a concurrent removal.
 
-Versions up to 0.2.0 show the value of every register, so a hash is never a value. It is the field
-`Setting.secret`, which they do not read. They also omit it from their snapshots: such a token or
-password is refused until a snapshot of a newer member has supplied it.
+A hash is never the value of a register, which may be shown. It is the field `Setting.secret`.
+Version 0.2.0 has stored registers without that field. Such a token or password is refused until the
+snapshot of another member has supplied the hash.
 """
 
 from __future__ import annotations

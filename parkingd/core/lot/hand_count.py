@@ -23,9 +23,9 @@ from parkingd.core.time.ids import HybridTime
 COUNTED: Final = "counted"
 REMAINING: Final = "countedleft"
 ESTIMATING: Final = "estimating"
-"""The register that turns the estimate on. It is first written when the lot has `count likely` and
-every node has `CountView`. Until then the lot counts as version 0.3.0 does. The value is the count
-that the view takes over, if any."""
+"""The register that turns the estimate on. It is first written when the lot has `count likely`.
+Until then the lot counts its visible stays and the stored corrections. The value is the count that
+the view takes over, if any."""
 HAND_COUNT_KEYS: Final = (COUNTED, REMAINING, ESTIMATING)
 
 

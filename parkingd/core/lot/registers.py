@@ -170,8 +170,8 @@ CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
 """What a lot sets when it gets its first camera, because cameras misread and miss cars."""
 
 GUARD_REASON: Final = "restated for version 0.5.0"
-"""The reason of a write that only keeps an older version out. The journal omits such a write.
-Version 0.6.0 recognises it by these words, so they stay."""
+"""The reason of a stored write that changes no setting. Versions 0.6.0 to 0.8.0 have made such
+writes to keep their predecessors from the gates. The journal omits them."""
 
 AUTO: Final = "auto"
 OPEN: Final = "open"

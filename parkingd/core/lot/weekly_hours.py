@@ -5,7 +5,7 @@ zone. A day that is in several rows has the hours of all of them.
 
 | rows    | value of the register                                                          |
 |---------|--------------------------------------------------------------------------------|
-| one     | ``open|mon-fri|07:00-19:00|ZONE``, which version 0.6.0 reads too               |
+| one     | ``open|mon-fri|07:00-19:00|ZONE``                                              |
 | several | ``open|1f1a4474,2021c348|ZONE``, because a register has at most 200 characters |
 
 A packed row is hexadecimal: two digits with one bit for each weekday, and then three digits for the

@@ -1,7 +1,7 @@
 """Finds what is wrong with a camera's table although each of its values has a valid type.
 
-These faults make ``--check-config`` fail. The daemon still starts, because version 0.2.0 accepted
-such tables.
+These faults make ``--check-config`` fail. The daemon still starts, so that one wrong table does
+not stop the other lanes.
 """
 
 from __future__ import annotations

@@ -2,13 +2,14 @@
 
 A request is ``{v, id, verb, args, deadline_ms, until_ms, first_ms}``. The last three are the
 client's timeout, its absolute deadline by `clock.boot_ms`, and the time of its first attempt.
-Version 0.1.0 sends neither ``until_ms`` nor ``first_ms``, and the HTTP API sends no ``until_ms``
-while its client waits. A reply is ``{v, id, last, kind, node, at, body}``; ``at`` is wall-clock
-milliseconds, and ``last`` is false while more pages follow. One frame holds one request or reply.
-A reply also has ``zone`` if the car park has a time zone: see `core.time.zones`.
+The HTTP API sends no ``until_ms`` while its client waits.
+
+A reply is ``{v, id, last, kind, node, at, body}``; ``at`` is wall-clock milliseconds, and ``last``
+is false while more pages follow. A reply also has ``zone`` if the car park has a time zone: see
+`core.time.zones`. One frame holds one request or reply.
 
 Both sides ignore unknown fields, so a field can be added at any time. ``v`` is incremented only
-when an older daemon would misinterpret a request; that daemon then rejects it with
+when a daemon would misinterpret a new request; that daemon then rejects it with
 ``protocol_version``. A client accepts every reply that has the fields above, whatever its ``v``.
 
 Invariants: `decode_request_untrusted` and `decode_reply` return a checked value or raise WireError,

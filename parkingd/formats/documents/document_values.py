@@ -4,8 +4,8 @@ Both sides of the control socket use this module, so it imports nothing that is 
 are RFC 3339 in UTC with milliseconds, replicas 16 hex digits, dots ``[replica, seq]`` and fences
 ``[epoch, score, owner]``.
 
-Extra columns in the rows of a newer daemon are ignored here, but version 0.1.0 rejects them. New
-data therefore goes beside the rows: see `SPARSE_COLUMNS`.
+Unknown columns at the end of a row are ignored. Columns that most rows lack go beside the rows: see
+`SPARSE_COLUMNS`.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ The sums of each quarter of an hour come from the traffic counts that all nodes 
 own journal only distributes those sums over shorter slots. Cars that the journal lacks go into the
 first slot of their quarter of an hour.
 
-A node without counts (``--ephemeral``, version 0.1.0) has only its journal. Its occupancy is
+A node without counts (``--ephemeral``) has only its journal. Its occupancy is
 unknown before the first journal line or car, and before its last snapshot transfer
 (``snapshot_joined``).
 

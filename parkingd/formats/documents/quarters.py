@@ -2,7 +2,7 @@
 
 Hours and days consist of whole quarters in every time zone, even when daylight saving time changes.
 A daemon keeps the same counts for longer than its journal (`storage.history.counts_table`). This
-module computes them for an older daemon that keeps none.
+module computes them for an ephemeral daemon, which keeps none.
 
 Invariant: no plate is stored.
 """

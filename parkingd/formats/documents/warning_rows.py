@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import zip_longest
 from typing import NamedTuple
 
 from parkingd.protocol.api.node_warnings import KINDS, Severity
 
 
 class WarningRow(NamedTuple):
-    """One warning. A daemon before version 0.3.0 sends neither code nor remedy."""
+    """One warning."""
 
     text: str
     code: str
@@ -31,6 +30,5 @@ class WarningRow(NamedTuple):
 def warning_rows(
     texts: Sequence[str], codes: Sequence[str], remedies: Sequence[str]
 ) -> list[WarningRow]:
-    """The rows, the worst first. A daemon before version 0.5.0 does not sort them."""
-    rows = map(WarningRow._make, zip_longest(texts, codes, remedies, fillvalue=""))
-    return sorted(rows, key=lambda it: not it.is_critical)
+    """The rows in the node's order, which is the worst first."""
+    return list(map(WarningRow, texts, codes, remedies))

@@ -1,8 +1,7 @@
 """The removals of an import, and their place among its requests.
 
 Invariant: a removal comes after all rows, unless the list would not take a row without it. So an
-import that fails halfway leaves each holder with the old plate or the new one. The programs of
-earlier releases send all removals first, which gives the same list in the end.
+import that fails halfway leaves each holder with the old plate or the new one.
 """
 
 from __future__ import annotations

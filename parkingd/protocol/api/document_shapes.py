@@ -120,7 +120,7 @@ class ListedPlate:
     holder: str = ""
     block_source: Omitted[str] = None
     """What has set a block: ``word`` for a word that a flag of an import explains, or else
-    ``explicit``. A block that a version before 0.8.0 has stored has none."""
+    ``explicit``. A block may have none."""
     later: tuple[LaterPeriod, ...] = ()
     parts: Omitted[tuple[LaterPeriod, ...]] = None
     """If a later period has extended or shortened another: all periods as they were given."""
@@ -284,7 +284,7 @@ class GroupReport:
     known_since: WallMs | None
     """Where the journal and the numbers begin, if that is after ``since``."""
     groups_since: WallMs | None
-    """Cars that came before this time may lack their group, because a node ran version 0.5.0."""
+    """Cars that came before this time may lack their group, because a node recorded none."""
     is_copying: bool
     """Whether cars may be missing, because the node is still copying the journal."""
     items: tuple[GroupTraffic, ...]

@@ -1,7 +1,6 @@
 """The verdict of `status`: whether an operator has to act, as one word and one line.
 
-The node computes it, and `status`, `top` and the status page show it. For a daemon before version
-0.3.0, `top` calls the same function.
+The node computes it, and `status`, `top` and the status page show it.
 """
 
 from __future__ import annotations

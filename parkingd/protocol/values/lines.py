@@ -40,8 +40,8 @@ SECOND_PLATES: Final = (WAS, READ_AS, LIKE)
 """The detail keys that may hold another plate than the line's: the plate before a correction, the
 reading of a near match, and a listed plate that a reading is like."""
 USED_BY: Final = LIKE
-"""In a denial, the detail key for the car that uses the permit. Version 0.5.0 stores copies of the
-line, and would not erase a plate under a new key."""
+"""In a denial, the detail key for the car that uses the permit. An erasure finds the plate under
+this key."""
 MOVED_TO: Final = LIKE
 """In the type ``unlisted``, the detail key for the plate that has got the entry."""
 LIKE_SHOWN_AS: Final = {"denied": "used_by", "unlisted": "moved_to"}

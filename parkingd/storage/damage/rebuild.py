@@ -155,7 +155,7 @@ def _readable_state(rows: dict[str, list[Row]]) -> Readable:
     stored = Stored.unpack(meta.pop(META_CHECKSUMS, b""))
     own = dict[str, str](rows["store"])
     if "fingerprint" in own and STORE_CHECKSUM not in own:
-        stored = None  # An older version has written the file since.
+        stored = None  # The file has yet to be migrated, and its last writer kept no checksums.
     for key in (META_JOURNAL_SEQ, META_COUNTED):
         meta.pop(key, None)
     intact: set[str] = set()

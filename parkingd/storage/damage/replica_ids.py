@@ -132,7 +132,6 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         records=contents.records,
         requests=contents.requests,
         meta=contents.meta | mark,
-        pending=contents.pending,
         journal_seq=contents.journal_seq,
         journal=journal,
         warnings=tuple(warnings),

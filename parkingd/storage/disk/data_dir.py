@@ -142,7 +142,7 @@ def sibling_names(path: Path) -> list[str]:
 
 
 def _checksum(fields: object) -> int:
-    """The checksum of an identity file. Older versions write none, and ignore it."""
+    """The checksum of an identity file. A stored file may have none."""
     return crc32(json.dumps(fields, sort_keys=True).encode())
 
 

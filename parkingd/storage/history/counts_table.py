@@ -3,7 +3,7 @@ are kept a year longer than the lines of the journal.
 
 The hours and days of all time zones are made of such quarters, also on the days when clocks change.
 
-    gate_count, lot_count   the counts, as version 0.2.0 reads and writes them
+    gate_count, lot_count   the counts
     quarter                 when it changed, whether it must be counted again, its digests
     anchor                  see `protocol.values.anchors`
 
@@ -48,8 +48,7 @@ COUNTS_SCHEMA: Final = (
     " digest INTEGER NOT NULL DEFAULT 0, groups TEXT NOT NULL DEFAULT '[]')",
     "CREATE TABLE IF NOT EXISTS anchor (quarter INTEGER PRIMARY KEY, value TEXT NOT NULL)",
 )
-"""The statements that create the tables of the counts. Older versions leave the tables that they do
-not know alone. So these are created if they are missing, without a new format number."""
+"""The statements that create the tables of the counts, if they are missing."""
 
 COUNT_TABLES: Final = ("gate_count", "lot_count", "quarter", "anchor")
 
@@ -279,7 +278,7 @@ class Quarters:
                 _put_progress(self._connection, *progress)
 
     def adopt(self) -> None:
-        """Take over counts that an older version has written, or that have survived damage. A
+        """Take over the counts of a migrated file, or those that have survived damage. A
         quarter-hour that has lost journal lines is closed, so that it keeps its counts. Every
         quarter-hour has a random digest until it is next written."""
         execute = self._connection.execute

@@ -3,7 +3,7 @@
 The commit that brings an erasure only adds it to the table ``erasure``. A *pass* takes all erasures
 in that table, scans the journal for their plates, rewrites the lines, and then deletes those rows.
 So a pass that a crash has interrupted is repeated, and erasures that arrive during a pass share the
-next one. Versions up to 0.7.0 ignore the table and keep its rows.
+next one.
 
 Every method raises sqlite3.Error, and each step needs an open transaction.
 """

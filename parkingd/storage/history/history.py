@@ -138,11 +138,11 @@ class History:
         self.erasures.roll_back()
 
     def adopt(self) -> None:
-        """Schedule a recount of all journal lines in the background, because an older version has
-        written the file, or the file was rebuilt."""
+        """Schedule a recount of all journal lines in the background, because the file was migrated
+        or rebuilt."""
         shared_lines.index_plates(self.connection, 1)
         self._quarters.adopt()
-        if not counted_seq(self.connection):  # Version 0.1.0. Counting is faster than judging.
+        if not counted_seq(self.connection):  # No line is counted. Counting is faster than judging.
             put_counted_seq(self.connection, journal_table.greatest_seq(self.connection))
             sql = f"SELECT DISTINCT at_ms / {QUARTER_MS} FROM journal"
             self._quarters.mark_dirty(it for (it,) in self.connection.execute(sql))

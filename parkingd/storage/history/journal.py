@@ -340,7 +340,7 @@ def line_document(line: Occurrence) -> Document:
         (key, value) for key, value in detail if value is not None and key not in (MOVED, AHEAD)
     )
     if LIKE not in item:
-        item.pop(PERMIT, None)  # Version 0.5.0 leaves it when it erases the plates.
+        item.pop(PERMIT, None)  # Version 0.5.0 has left it in lines that it erased.
     elif type_ in LIKE_SHOWN_AS:
         item[LIKE_SHOWN_AS[type_]] = item.pop(LIKE)
     return item

@@ -25,7 +25,7 @@ _HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
 
 _IS_GUARD: Final = f"""(reason IS '{GUARD_REASON}' AND type = 'setting'
     AND json_extract(detail, '$.by') IS NULL)"""
-"""Only version 0.5.0 writes such a line, but every node copies it."""
+"""Version 0.5.0 has stored such lines, and every node copies them."""
 
 _LET_IN_GATE: Final = """CASE WHEN type = 'action' AND json_extract(detail, '$.verb') = 'let_in'
     THEN CAST(substr(json_extract(detail, '$.name'), length('gate ')) AS INTEGER) END"""

@@ -5,8 +5,8 @@ sum does not depend on order, so a write adds the new rows and subtracts those t
 changed byte, a lost row and a stale page all change the sum. Each value of ``meta`` has a CRC-32
 of its own. All of them are one small row of ``meta``, on the page that every commit writes anyway.
 
-Versions 0.1.0 and 0.2.0 write the tables without the checksums. They also replace the table
-``store`` at each start, so the checksums count only while that table has `STORE_CHECKSUM`.
+The checksums count only while the table ``store`` has `STORE_CHECKSUM`. A migrated file may lack
+both until its first start.
 """
 
 from __future__ import annotations

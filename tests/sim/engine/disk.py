@@ -56,7 +56,6 @@ class Image:
     records: dict[tuple[ReplicaId, int], bytes] = field(default_factory=dict)
     requests: dict[bytes, bytes] = field(default_factory=dict)
     meta: dict[str, bytes] = field(default_factory=dict)
-    pending: dict[int, bytes] = field(default_factory=dict)
     journal_seq: int = 0
     """The highest journal sequence number."""
     history: bytes | None = None
@@ -70,7 +69,6 @@ class Image:
             records=dict(self.records),
             requests=dict(self.requests),
             meta=dict(self.meta),
-            pending=dict(self.pending),
         )
 
     def has_no_peers(self) -> bool:
@@ -81,7 +79,7 @@ class Image:
         names = {join.name for id_, join in metadata.names.items() if id_ not in metadata.released}
         return len(names) <= 1
 
-    def apply(self, batch: Persist) -> None:  # noqa: C901 - one arm per field
+    def apply(self, batch: Persist) -> None:
         """Apply the batch to the image, in the order of its fields."""
         if batch.replica is not None:
             self.replica = batch.replica
@@ -107,8 +105,6 @@ class Image:
         self.requests.update(batch.requests)
         for request in batch.expired:
             self.requests.pop(request, None)
-        for number in batch.pending_done:
-            self.pending.pop(number, None)
         for line in batch.journal:
             assert line.seq > self.journal_seq, f"line {line.seq} after {self.journal_seq}"
             self.journal_seq = line.seq
@@ -183,7 +179,6 @@ class FakeDisk:
             records=tuple((*dot, packed) for dot, packed in sorted(image.records.items())),
             requests=tuple(sorted(image.requests.items())),
             meta=dict(image.meta),
-            pending=tuple(sorted(image.pending.items())),
             journal_seq=image.journal_seq,
             warnings=warnings,
         )

@@ -1,4 +1,4 @@
-"""Plays nightly imports on the releases and on the tree, and groups the differences by cause."""
+"""Plays nightly imports on the previous release and on the tree, and groups the differences."""
 
 from __future__ import annotations
 
@@ -15,9 +15,8 @@ from tests import ROOT
 from tests.sim.nightly.judge import faults, findings, true_nights
 from tests.sim.nightly.nights import Keeper
 from tests.sim.nightly.versions import OTHER_DATES, Version
-from tests.system.upgrade.release import unpack
+from tests.system.upgrade.release import PREVIOUS, unpack
 
-RELEASES = ("0.5.0", "0.6.0", "0.7.0")
 TREE = "tree"
 
 
@@ -32,14 +31,14 @@ def main():
     for seed, keeper, outcomes in _played(seeds, args.tree.resolve()):
         for name, it in outcomes.items():
             right[name] += true_nights(keeper, it) == len(keeper.nights)
-        for found in findings(keeper, {it: outcomes[it] for it in RELEASES}, outcomes[TREE]):
+        for found in findings(keeper, outcomes[PREVIOUS], outcomes[TREE]):
             shown = range(0 if args.trace else found.night, found.night + 1)
             story = "\n".join(line for it in shown for line in _story(keeper, outcomes, it))
             cases[found.is_failure, found.cause].append((seed, story))
     _report(cases)
     print(f"of {len(seeds)} sequences, read rightly:", *(f"{k}: {n}" for k, n in right.items()))
-    if not all(right[it] for it in RELEASES):
-        print("FAILED: a release read no sequence rightly, so too little was compared")
+    if not right[PREVIOUS]:
+        print("FAILED: the release read no sequence rightly, so too little was compared")
         return 1
     return int(any(is_failure for is_failure, _ in cases))
 
@@ -48,9 +47,8 @@ def _played(seeds, tree):
     """Yields each seed, its keeper, and the outcomes by version."""
     with TemporaryDirectory() as name, ExitStack() as stack:
         folder, versions = Path(name), {}
-        for it in RELEASES:
-            unpack(it, folder / it)
-            versions[it] = stack.enter_context(Version(folder / it, folder / f"home-{it}"))
+        unpack(PREVIOUS, source := folder / PREVIOUS)
+        versions[PREVIOUS] = stack.enter_context(Version(source, folder / "release-home"))
         versions[TREE] = stack.enter_context(Version(tree, folder / "home"))
         for seed in seeds:
             keeper = Keeper(seed)

@@ -1,11 +1,11 @@
 """Compares the outcomes of one sequence of nights with the truth, and with each other.
 
-1. While a release has given the true list with status 0 on every night, so does the tree.
-2. Whether the tree refuses a file does not depend on the date. A refusal that every release makes
+1. While the release has given the true list with status 0 on every night, so does the tree.
+2. Whether the tree refuses a file does not depend on the date. A refusal that the release makes
    too may stay, if the table of columns shows its column as not used on the other dates.
-3. If the latest release refuses a file, and the tree admits one of its blocked or expired cars,
+3. If the release refuses a file, and the tree admits one of its blocked or expired cars,
    the tree's table shows the values of that column.
-4. The tree admits no car that an attendant has blocked, whatever the releases do. Only an explicit
+4. The tree admits no car that an attendant has blocked, whatever the release does. Only an explicit
    word of the file, such as `allow`, lifts that block.
 
 The cases that rules 2 and 3 permit are reported, but are not failures.
@@ -31,8 +31,6 @@ class Finding(NamedTuple):
 
 def faults(layout, night, outcome):
     """Yields each difference from the truth, as its kind and its plate."""
-    if outcome.lacks_flag:
-        yield "an attendant's command is refused", ""
     if outcome.status:
         yield f"status {outcome.status}: {_gist(outcome.messages)}", ""
         return
@@ -59,36 +57,35 @@ def true_nights(keeper, outcomes):
     return len(outcomes)
 
 
-def findings(keeper, releases, tree):
-    """At most one finding for each rule. ``releases`` has the outcomes by version, oldest first."""
-    latest = list(releases.values())[-1]
+def findings(keeper, release, tree):
+    """At most one finding for each rule, from the outcomes of both versions."""
     rules = (
-        _lost_readings(keeper, releases, tree),
-        _refusals_by_date(releases, tree),
-        _lost_refusals(keeper, latest, tree),
+        _lost_readings(keeper, release, tree),
+        _refusals_by_date(release, tree),
+        _lost_refusals(keeper, release, tree),
         _lost_blocks(keeper, tree),
     )
     worst = (max(rule, key=lambda it: it.is_failure, default=None) for rule in rules)
     return list(filter(None, worst))
 
 
-def _lost_readings(keeper, releases, tree):
+def _lost_readings(keeper, release, tree):
     number = true_nights(keeper, tree)
-    if right := [name for name, it in releases.items() if true_nights(keeper, it) > number]:
+    if true_nights(keeper, release) > number:
         kind, _ = next(faults(keeper.layout, keeper.nights[number], tree[number]))
-        yield Finding(f"right only in {' and '.join(right)}: {kind}", number)
+        yield Finding(f"right only in the release: {kind}", number)
 
 
-def _refusals_by_date(releases, tree):
+def _refusals_by_date(release, tree):
     for number, outcome in enumerate(tree):
         refusals = {n: text for n, (status, text) in enumerate(outcome.runs) if status == _REFUSED}
         others = [text for status, text in outcome.runs if status != _REFUSED]
         if refusals and others:
-            olds = (it[number].runs[n] for it in releases.values() for n in refusals)
+            olds = (release[number].runs[n] for n in refusals)
             is_kept = all(status == _REFUSED for status, _ in olds)
             column = re.search(r"the column '(.*?)'", min(refusals.values()))
             is_announced = bool(column) and all(_shows(it, column[1], "not used") for it in others)
-            cause = f"refused only on some dates, {'as' if is_kept else 'unlike'} in the releases,"
+            cause = f"refused only on some dates, {'as' if is_kept else 'unlike'} in the release,"
             cause += f" {'with' if is_announced else 'without'} notice: "
             cause += _gist(min(refusals.values()))
             yield Finding(cause, number, is_failure=not (is_kept and is_announced))

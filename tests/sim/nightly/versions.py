@@ -26,8 +26,6 @@ class Outcome(NamedTuple):
     """The admitted plates on each day of `Night.visits`; empty after a refusal."""
     on_other_dates: list[tuple[int, str]]
     """The status and the messages of each dry run."""
-    lacks_flag: bool
-    """Whether it could not take an attendant's command, as 0.5.0 has no ``--keep-rest``."""
 
     @property
     def runs(self):
@@ -69,8 +67,8 @@ class Version:
             _, _, *commands, imported = (next(results) for _ in steps)
             by_hand = len(commands) - len(OTHER_DATES)
             errors = [text for status, text in commands[:by_hand] if status]
-            assert all("unknown flag --keep-rest" in it for it in errors), errors
-            outcomes.append(Outcome(*imported, commands[by_hand:], lacks_flag=bool(errors)))
+            assert not errors, errors
+            outcomes.append(Outcome(*imported, commands[by_hand:]))
         return outcomes
 
     def _steps(self, layout, night):

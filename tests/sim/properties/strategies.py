@@ -217,8 +217,6 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         texts,
         texts,
     ),
-    ev.Capacity: every_field(ev.Capacity, st.integers(-SPACES_MAX, SPACES_MAX)),
-    ev.Transfer: every_field(ev.Transfer, replicas, numbers),
     ev.Freeze: every_field(ev.Freeze, replicas),
     ev.Seal: seals(),
     ev.Listing: every_field(

@@ -7,7 +7,7 @@ from typing import get_args
 import msgpack
 import pytest
 
-from parkingd.core.events.kinds import Body, Seal, Transfer
+from parkingd.core.events.kinds import Body, Seal
 from parkingd.errors import WireError
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from parkingd.protocol.wire.event_arrays import LAYOUTS
@@ -23,16 +23,18 @@ def test_every_event_class_except_enter_has_exactly_one_layout() -> None:
     assert sorted(classes, key=str) == sorted(get_args(Body), key=str)
 
 
-@pytest.mark.parametrize("names", [("to",), ("total", "to"), ("to", "total", "more")])
+@pytest.mark.parametrize(
+    "names", [("replica",), ("upto", "replica", "intervals"), (*Seal._fields, "more")]
+)
 def test_a_layout_must_list_the_fields_of_its_class_in_order(names: tuple[str, ...]) -> None:
-    with pytest.raises(AssertionError, match="Transfer"):
-        layout(Transfer, 1, **dict.fromkeys(names, SEQ))
+    with pytest.raises(AssertionError, match="Seal"):
+        layout(Seal, 1, **dict.fromkeys(names, SEQ))
 
 
-@pytest.mark.parametrize(("fields", "name"), [((0, 5), "to"), ((7, -1), "total")])
-def test_a_refusal_names_the_invalid_field(fields: tuple[int, int], name: str) -> None:
+@pytest.mark.parametrize(("fields", "name"), [((0, 5, ()), "replica"), ((7, -1, ()), "upto")])
+def test_a_refusal_names_the_invalid_field(fields: tuple[object, ...], name: str) -> None:
     with pytest.raises(WireError) as refusal:
-        unpack(10, *fields)
+        unpack(12, *fields)
     assert (refusal.value.reason, refusal.value.detail) == ("malformed", name)
 
 

@@ -108,8 +108,6 @@ BODIES: tuple[ev.Body, ...] = (
     ev.Correction("AB12", ((OTHER, 5),), "AB13", 1, CAUSE, None, WALL_MS),
     ev.Claim(2, 9, "gary", WALL_MS, 1, "hoek"),
     ev.Setting("spaces", 120, CAUSE),
-    ev.Capacity(-5),
-    ev.Transfer(OTHER, 40),
     ev.Freeze(OTHER),
     ev.Seal(OTHER, 300, ((303, 303), (310, 320))),
     ev.Listing("MÜKR1", ev.ACCESS_DENIED, ((OTHER, 5),), WALL_MS, "staff", "left in May"),

@@ -13,7 +13,6 @@ import yaml
 
 from parkingd import __version__
 from parkingd.config.options import OPTIONS
-from tests import ROOT
 from tests.system.deploy.rendering import (
     CHART,
     LANE_VALUES,
@@ -62,14 +61,6 @@ def test_an_invalid_value_is_refused_by_name(flag: str, said: str) -> None:
     message = helm_refusal("--set", f"cookie.existingSecret={SECRET}", "--set", flag)
     assert "schema" in message
     assert said in message
-
-
-def test_the_values_of_the_release_are_accepted() -> None:
-    """The chart refuses unknown values, so this proves that each value of 0.1.0 still exists."""
-    values = json.loads((ROOT / "tests/support/golden/0.1.0/interface.json").read_text())["chart"]
-    values["cookie"]["existingSecret"] = SECRET
-    values["image"]["tag"] = "0.1.0"
-    assert pod_spec(helm(values=json.dumps(values)))["containers"][0]["image"] == "parkingd:0.1.0"
 
 
 def test_a_name_too_long_for_the_control_socket_path_is_refused() -> None:

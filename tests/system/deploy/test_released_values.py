@@ -1,4 +1,4 @@
-"""The chart renders with a release's values in place of its own, as with `--reuse-values`."""
+"""The chart renders with the previous release's values, as with `--reuse-values`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import yaml
 from tests import ROOT
 from tests.support.programs import program_or_skip
 from tests.system.deploy.rendering import CHART, SECRET, named
-from tests.system.upgrade.release import COMMITS
+from tests.system.upgrade.release import COMMITS, PREVIOUS
 
 OPTIONAL = (
     "networkPolicy.enabled=true,monitoring.serviceMonitor=true,monitoring.prometheusRule=true,"
@@ -24,9 +24,9 @@ LANE = (
 )
 
 
-def render(version: str, folder: Path, values: str) -> subprocess.CompletedProcess[str]:
+def render(folder: Path, values: str) -> subprocess.CompletedProcess[str]:
     chart = shutil.copytree(CHART, folder / "parkingd")
-    released = f"{COMMITS[version]}:k8s/chart/parkingd/values.yaml"
+    released = f"{COMMITS[PREVIOUS]}:k8s/chart/parkingd/values.yaml"
     (chart / "values.yaml").write_bytes(
         subprocess.check_output(["git", "show", released], cwd=ROOT)
     )
@@ -36,11 +36,8 @@ def render(version: str, folder: Path, values: str) -> subprocess.CompletedProce
 
 
 @pytest.mark.parametrize("values", ["replicaCount=3", OPTIONAL, LANE])
-@pytest.mark.parametrize("version", COMMITS)
-def test_the_chart_renders_with_the_values_of_a_release(
-    version: str, values: str, tmp_path: Path
-) -> None:
-    ended = render(version, tmp_path, values)
+def test_the_chart_renders_with_the_values_of_the_release(values: str, tmp_path: Path) -> None:
+    ended = render(tmp_path, values)
     assert ended.returncode == 0, ended.stderr
     assert "<no value>" not in ended.stdout
     manifests = [found for found in yaml.safe_load_all(ended.stdout) if found]
@@ -48,6 +45,6 @@ def test_the_chart_renders_with_the_values_of_a_release(
 
 
 def test_etcd_without_its_default_values_is_refused_with_the_remedy(tmp_path: Path) -> None:
-    ended = render("0.1.0", tmp_path, "etcd.enabled=true")
+    ended = render(tmp_path, "etcd.enabled=true,etcd.image=null")
     assert ended.returncode != 0
     assert "--reset-then-reuse-values" in ended.stderr

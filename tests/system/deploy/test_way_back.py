@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from parkingd.storage.state.database_format import FORMAT
 from tests.system.deploy.temporary_root.machine import NAME, Machine, blank_machine
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="a temporary root needs root")
@@ -19,10 +20,11 @@ RUNNING = ("loaded", "enabled", "active")
 STOPPED = ("loaded", "enabled", "inactive")
 ABSENT = ("not-found", "disabled", "inactive")
 FOUND_A_CAR_PARK = f"cd {DATA}; mkdir -p backups; touch identity parkingd.db"
-MIGRATE = f"""{sys.executable} -c '
+SET_FORMAT = f"""{sys.executable} -c '
 import sqlite3
-sqlite3.connect("{DATA}/parkingd.db").execute("PRAGMA user_version = 99").connection.close()'
+sqlite3.connect("{DATA}/parkingd.db").execute("PRAGMA user_version = %d").connection.close()'
 """
+MIGRATE = SET_FORMAT % 99
 UNUSABLE_DATABASES = {
     "a newer format": MIGRATE,
     "damaged": f"yes damaged | head -c 65536 > {DATA}/parkingd.db",
@@ -86,6 +88,16 @@ def test_a_failed_upgrade_goes_back_unless_the_database_has_a_new_format(machine
     assert "new format" in machine.fail_to_install(version="2.0.0", fault=MIGRATE)
     assert versions(machine) == ["1.0.0", "2.0.0*"]
     machine.shell(f"grep -q LATER2 {DATA}/parkingd.db")
+
+
+@pytest.mark.parametrize(("earlier", "result"), [("0.6.0", "new format"), ("0.7.0", "was undone")])
+def test_an_upgrade_that_fails_after_the_migration_goes_back_to_a_version_that_can_read_it(
+    machine: Machine, earlier: str, result: str
+) -> None:
+    machine.parkingd(f"install {FLAGS}", earlier)
+    machine.shell(f"systemctl stop parkingd.service; {SET_FORMAT % 3}")
+    assert result in machine.fail_to_install(fault=SET_FORMAT % FORMAT)
+    assert (f"{earlier}*" in versions(machine)) == (result == "was undone")
 
 
 def test_a_restore_sets_aside_a_database_that_this_version_cannot_use(machine: Machine) -> None:

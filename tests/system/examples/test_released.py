@@ -1,4 +1,4 @@
-"""Every example that a release shipped runs unchanged with this version."""
+"""Every example of the previous release runs unchanged with this version."""
 
 import json
 import os
@@ -20,8 +20,7 @@ from tests import ROOT
 from tests.support.harness import Cluster
 from tests.support.polling import TIMEOUT_S, until
 from tests.support.programs import WITH_PRIORITY, program_or_skip
-from tests.system.mqtt.broker import Mosquitto
-from tests.system.upgrade.release import COMMITS, unpack
+from tests.system.upgrade.release import PREVIOUS, unpack
 
 TODAY = "today"
 TESTED = set()
@@ -29,7 +28,7 @@ PLATES = (f"{number * 7919:05}X{number}" for number in count(1))
 FIRST_ADMISSION = ("--from", "1", "--type", "admitted", "--count", "1")
 
 
-def shipped(name, versions=tuple(COMMITS)):
+def shipped(name, versions=(PREVIOUS,)):
     """Run the test with this script of each of these versions."""
     TESTED.update((version, name) for version in versions)
     cases = [pytest.param((version, name), id=f"{version}-{name}") for version in versions]
@@ -38,10 +37,8 @@ def shipped(name, versions=tuple(COMMITS)):
 
 @pytest.fixture(scope="module")
 def folders(tmp_path_factory):
-    sources = {version: tmp_path_factory.mktemp("release") for version in COMMITS}
-    for version, source in sources.items():
-        unpack(version, source)
-    return {version: source / "examples" for version, source in (sources | {TODAY: ROOT}).items()}
+    unpack(PREVIOUS, source := tmp_path_factory.mktemp("release"))
+    return {PREVIOUS: source / "examples", TODAY: ROOT / "examples"}
 
 
 @pytest.fixture
@@ -87,11 +84,10 @@ def output(script, *words, daemon=None, lines=""):
     return text
 
 
-def test_every_script_of_every_release_has_a_test(folders):
-    for version in COMMITS:
-        files = [it for it in folders[version].iterdir() if it.is_file()]
-        scripts = {it.name for it in files if it.read_bytes().startswith(b"#!")}
-        assert scripts == {name for tested, name in TESTED if tested == version}
+def test_every_script_of_the_release_has_a_test(folders):
+    files = [it for it in folders[PREVIOUS].iterdir() if it.is_file()]
+    scripts = {it.name for it in files if it.read_bytes().startswith(b"#!")}
+    assert scripts == {name for version, name in TESTED if version == PREVIOUS}
 
 
 def test_todays_examples_import_only_the_public_interface():
@@ -107,10 +103,9 @@ def test_the_walkthrough_passes_its_checks(script):
 
 @shipped("replay_day.py")
 def test_the_replay_ends_with_the_operators_figure(script):
-    mistakes = ("--twice", "5") if "--twice" in script.read_text() else ()
-    result = json.loads(output(script, "oldenburg", "--json", *mistakes))
+    result = json.loads(output(script, "oldenburg", "--json", "--twice", "5"))
     assert result["entries"] == 742
-    assert result["closing"] <= bool(mistakes)
+    assert result["closing"] <= 1
 
 
 @shipped("demo.py")
@@ -129,7 +124,7 @@ def test_the_shell_camera_admits_a_car(script, gary):
     check_camera(script, gary)
 
 
-@shipped("camera.py", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"])
+@shipped("camera.py")
 def test_the_python_camera_admits_a_car(script, gary):
     check_camera(script, gary)
 
@@ -165,20 +160,7 @@ def test_the_webhook_posts_an_event(script, gary):
     assert [it["plate"] for it in posted] == ["FIRST1"]
 
 
-@shipped("mqtt_bridge.sh", ["0.1.0", "0.2.0"])
-def test_the_bridge_publishes_an_event(script, gary, tmp_path):
-    program_or_skip("mosquitto_pub")
-    broker = Mosquitto(tmp_path)
-    try:
-        broker.start()
-        output(script, f"127.0.0.1:{broker.port}", *FIRST_ADMISSION, daemon=gary)
-        until(lambda: broker.messages, "the broker has the event")
-    finally:
-        broker.stop()
-    assert json.loads(dict(broker.messages)["parkingd/gary/admitted"])["plate"] == "FIRST1"
-
-
-@shipped("relay.py", ["0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", TODAY])
+@shipped("relay.py", [PREVIOUS, TODAY])
 def test_the_relay_prints_a_pulse(script):
     with started(script, str(port := free_port())) as relay:
         assert relay.stdout.readline() == f"listening on 127.0.0.1:{port}\n"
@@ -189,7 +171,7 @@ def test_the_relay_prints_a_pulse(script):
         assert relay.wait(TIMEOUT_S) == 0
 
 
-@shipped("booking_sync.py", ["0.7.0"])
+@shipped("booking_sync.py")
 def test_the_booking_script_books_and_cancels(script, gary, tmp_path):
     file = tmp_path / "bookings.csv"
     for plate in ("KAPI314", "MXY987"):
@@ -199,7 +181,7 @@ def test_the_booking_script_books_and_cancels(script, gary, tmp_path):
         assert listed == [(plate, "hotel")]
 
 
-@shipped("mirror.py", ["0.7.0"])
+@shipped("mirror.py")
 def test_the_mirror_copies_an_entry_and_an_exit(script, cluster, tmp_path):
     node, file = cluster.start("larry", "--api", "127.0.0.1:0"), tmp_path / "passages.db"
     token = node.read("token", "add", "mirror", "read")["token"]

@@ -6,6 +6,8 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple
 
+from tests.system.upgrade import breaks
+
 WORDS: Final = frozenset({"api", "kind", "code", "decision", "matched"})
 """Keys whose values programs compare."""
 
@@ -48,11 +50,12 @@ def form(text: str) -> Form:
 
 
 def lost(was: Mapping[str, list[str]], now: Form) -> Iterator[str]:
-    """What the stored form has and ``now`` lacks; nothing if existing programs still work."""
-    for path, words in was.items():
+    """What the stored form has and ``now`` lacks, apart from the intended breaks."""
+    for path in sorted(was.keys() - breaks.PATHS.keys()):
+        words = set(was[path]) - set(breaks.VALUES)
         if path not in now:
             yield f"no {path}"
-        elif now[path] and not set(words) <= now[path]:
+        elif now[path] and not words <= now[path]:
             yield f"{path} was {sorted(words)}, now {sorted(now[path])}"
 
 

@@ -1,11 +1,10 @@
-"""A session that uses every command of a release."""
+"""A session that uses every command of the previous release."""
 
 from __future__ import annotations
 
 import re
 import shlex
 from collections.abc import Sequence
-from itertools import accumulate
 from pathlib import Path
 from typing import Final
 
@@ -38,7 +37,7 @@ ASKED: Final = (
     "track TRACK2 9",
     "where ???",
     "enter ENTER1 2",
-    "enter ENTER1 3",  # At gate 2 it would be a second reading: see CHANGELOG.md.
+    "enter ENTER1 3",  # At gate 2 it would be a second reading.
     "exit ENTER1 2",
     "exit TRACKI 1",
     "unmatched",
@@ -69,10 +68,6 @@ ASKED: Final = (
     "watch --from 1 --type entered,admitted,denied,exited --count 5",
     f"backup {FILES}/copy.db",
     "completion bash",
-)
-"""The commands of 0.1.0. They run in this order, with --json."""
-
-ADDED_IN_020: Final = (
     "set gate-name 1 North",
     "set apart share",
     "set reread-seconds 20",
@@ -101,8 +96,6 @@ ADDED_IN_020: Final = (
     "invite third",
     f"join 127.0.0.1:{PORT}",
     "demo --day nowhere",
-)
-ADDED_IN_030: Final = (
     "wait --for balanced",
     "set title Market",
     "set near-match look-alikes",
@@ -137,8 +130,6 @@ ADDED_IN_030: Final = (
     "user remove anna",
     "access confirm",
     "doctor",
-)
-ADDED_IN_040: Final = (
     "set policy forgiving",
     "set stay-hours 72",
     "set time-zone Europe/Berlin",
@@ -154,8 +145,6 @@ ADDED_IN_040: Final = (
     "notify",
     "notify remove hook",
     "notify remove hook",
-)
-ADDED_IN_050: Final = (
     "list move TICKET1 TICKET2",
     "list add TICKET2 --replace --until 2091-12-31",
     "list add TICKET2 --merge --from 2092-01-01 --until 2092-12-31",
@@ -165,8 +154,6 @@ ADDED_IN_050: Final = (
     "wait --for synced",
     "replicas",
     "isolate off",
-)
-ADDED_IN_060: Final = (
     "set near-match damaged",
     "set limit 10 --group season",
     "gate close 3 --days mon-sun --hours 0-24",  # No response may depend on the time of day.
@@ -182,8 +169,6 @@ ADDED_IN_060: Final = (
     "list --expired",
     "list remove --expired",
     "search P17",
-)
-ADDED_IN_070: Final = (
     "set holidays 2099-01-01,2099-12-24..2099-12-26",
     "gate close 3 --hours 'mon-fri 0-24; sat,sun 0-24'",
     "set admit known --hours 'mon-fri 0-24; sat,sun 0-24'",
@@ -199,6 +184,7 @@ ADDED_IN_070: Final = (
     "notify",
     "notify remove phone",
 )
+"""The commands that run first, in this order, with --json."""
 LAST: Final = (
     "track LOGGED1 1",
     "correct LOGGED1 LOGGED2",
@@ -212,29 +198,6 @@ LAST: Final = (
     "status",
 )
 """These run after the second node was killed, so the log keeps their events."""
-ADDED_IN: Final = {
-    "0.1.0": ASKED,
-    "0.2.0": ADDED_IN_020,
-    "0.3.0": ADDED_IN_030,
-    "0.4.0": ADDED_IN_040,
-    "0.5.0": ADDED_IN_050,
-    "0.6.0": ADDED_IN_060,
-    "0.7.0": ADDED_IN_070,
-}
-ASKED_OF: Final = {
-    version: (*commands, *LAST)
-    for version, commands in zip(ADDED_IN, accumulate(ADDED_IN.values()), strict=True)
-}
-COMMAND_TABLES: Final = {
-    "0.1.0": "parkingd.cli.ctl_options",
-    "0.2.0": "parkingd.cli.grammar.commands",
-    "0.3.0": "parkingd.cli.grammar.commands",
-    "0.4.0": "parkingd.cli.grammar.commands",
-    "0.5.0": "parkingd.cli.grammar.commands",
-    "0.6.0": "parkingd.cli.grammar.commands",
-    "0.7.0": "parkingd.cli.grammar.commands",
-}
-"""Version -> the module that has its ``COMMANDS``."""
 
 DRAWN: Final = ("top --once", "doctor")
 """Commands whose output is for people, or varies: only the exit status is compared."""
@@ -244,15 +207,15 @@ BY_NODE: Final = re.compile(r"\.(vector|missing|waits_for)\.")
 """The members of the objects of `replicas` whose keys are nodes. They vary with the moment."""
 
 
-def answers(version: str, python: str, command: Sequence[str], root: Path) -> dict[str, Form]:
-    """Run a version's commands with this interpreter's parkingd-ctl against these daemons."""
+def answers(python: str, command: Sequence[str], root: Path) -> dict[str, Form]:
+    """Run the commands with this interpreter's parkingd-ctl against these daemons."""
     (root / "cars.csv").write_text(CARS)
     (root / "devices.toml").write_text(DEVICES)
     said = {}
     with Cluster(root) as cluster, Ctl(python, cluster) as ctl:
         first, second = two_with_a_conflict(cluster, command)
         port = str(second.port)
-        for number, words in enumerate(ASKED_OF[version]):
+        for number, words in enumerate((*ASKED, *LAST)):
             if words == LAST[0]:
                 second.end()
                 until(lambda: "dead" in states(first), "the death of second is seen")
@@ -267,7 +230,7 @@ def answers(version: str, python: str, command: Sequence[str], root: Path) -> di
                 lines = [line for line in response.out.splitlines() if "LOGGED" in line]
                 assert lines, response
                 response = response._replace(out="\n".join(lines))
-            if '"decision": "denied"' in response.out and "office" in ASKED_OF[version]:
+            if '"decision": "denied"' in response.out:
                 wait_for_denial(first, typed[1])
             said[f"{number}. {words}"] = response
     forms = {words: form_of(response) for words, response in said.items()}

@@ -18,20 +18,14 @@ def release(request: pytest.FixtureRequest) -> Release:
 
 @pytest.fixture(scope="session")
 def previous(pytestconfig: pytest.Config) -> Release:
-    """The previous release, for a test that also needs an older one."""
+    """The previous release."""
     return _cached(PREVIOUS, pytestconfig)
 
 
 @pytest.fixture(scope="session")
 def version_0_5_0(pytestconfig: pytest.Config) -> Release:
-    """Version 0.5.0, for a test that also needs an older one."""
+    """Version 0.5.0, for a test of data that two releases have written in turn."""
     return _cached("0.5.0", pytestconfig)
-
-
-@pytest.fixture(scope="session")
-def version_0_6_0(pytestconfig: pytest.Config) -> Release:
-    """Version 0.6.0, the last one that lacks holidays."""
-    return _cached("0.6.0", pytestconfig)
 
 
 def _cached(version: str, config: pytest.Config) -> Release:

@@ -1,15 +1,16 @@
 """``python -m tests.system.upgrade.make_samples VERSION``: let a release write its golden samples.
 
-The daemon and the parkingd-ctl of that release create everything: a data directory of the admission
-mode local, one of a lot with cameras and a corrected count, one for each guarded level, a data
-directory and the etcd keys of the mode strong, and the responses that tests compare with. Run it
-once for each release; it needs the program ``etcd``. While the release is being made, it has no
-commit yet, so the working tree writes the stored data; a second run adds the responses to commands
-once the commit is known.
+The daemon and the parkingd-ctl of that release create everything: several data directories, the
+etcd keys of the mode strong, a backup, and the responses that tests compare with. Existing samples
+stay as they are. It needs the program ``etcd``.
+
+While a release is being made, it has no commit yet, so the working tree writes the samples. Once it
+is the previous release, a second run records its responses to all commands.
 """
 
 from __future__ import annotations
 
+import gzip
 import json
 import shlex
 import shutil
@@ -24,11 +25,11 @@ from typing import Any, Final
 
 from parkingd import __version__
 from tests.support.harness import COMMAND, Cluster
-from tests.support.samples import GOLDEN, PLAIN_FILES
+from tests.support.samples import BACKUP_FILE, GOLDEN, PLAIN_FILES
 from tests.system.strong.etcd import EtcdCluster
 from tests.system.upgrade import commands
 from tests.system.upgrade.ctl import DEVICES, FILES, Ctl
-from tests.system.upgrade.release import COMMITS, Release, installed
+from tests.system.upgrade.release import COMMITS, PREVIOUS, Release, installed
 
 NODE: Final = "gary"
 HISTORY: Final = (
@@ -51,6 +52,13 @@ HISTORY: Final = (
     "correct MISREAD1 RIGHT1",
     "exit STRANGER9 2",
 )
+WITHOUT_LIST: Final = (
+    "set spaces 40 --reason painted",
+    "gate close 4 --reason broken",
+    "enter BORDER1 2",
+    *HISTORY[-3:],
+)
+"""The history for version 0.1.0, which had no known plates."""
 WITH_CAMERAS: Final = (
     f"devices apply {FILES}/devices.toml",
     "set count likely",
@@ -91,7 +99,6 @@ OF_LEVEL_6: Final = (
     "set admit known --hours 19-7",
     "enter ACME1 1",
 )
-"""These settings give the database format 4."""
 OF_LEVEL_7: Final = (
     "set time-zone Europe/Berlin",
     "set holidays 2099-01-01,2099-12-24..2099-12-26",
@@ -101,7 +108,6 @@ OF_LEVEL_7: Final = (
     "list add ACME1 --group acme",
     "enter ACME1 1",
 )
-"""These settings give the database format 5."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
 DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
@@ -148,6 +154,30 @@ def record(
         (folder / NODE / "database.sql").write_text("\n".join(lines) + "\n")
 
 
+def record_backup(release: Release, folder: Path, root: Path) -> None:
+    """Keep a backup of a running node, byte for byte, and that node's answers."""
+    has_list = release.version != "0.1.0"
+    with Cluster(root) as cluster, Ctl(release.python, cluster) as ctl:
+        daemon = cluster.start(NODE, command=release.daemon)
+
+        def ask(words: str) -> list[Any]:
+            said = ctl.ask(daemon, *shlex.split(words), "--json")
+            assert said.status == 0, (words, said)
+            return [json.loads(line) for line in said.out.splitlines()]
+
+        for words in HISTORY if has_list else WITHOUT_LIST:
+            ask(words)
+        answers = {it: ask(it)[0]["items"] if has_list or it != "list" else [] for it in LISTINGS}
+        answers["log"] = ask("log")
+        for line in answers["log"]:
+            del line["at"]
+        ask(f"backup {root / 'backup.db'}")
+    folder.mkdir()
+    lines = (f"{json.dumps(key)}: {json.dumps(value)}" for key, value in answers.items())
+    (folder / "answers.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+    (folder / BACKUP_FILE).write_bytes(gzip.compress((root / "backup.db").read_bytes(), mtime=0))
+
+
 def etcd_keys(etcd: EtcdCluster) -> dict[str, str]:
     """Every key, with its value in base64."""
     everything = b64encode(b"\0").decode()
@@ -158,9 +188,9 @@ def etcd_keys(etcd: EtcdCluster) -> dict[str, str]:
 def record_commands(release: Release, scratch: Path) -> None:
     """Write the form of the response to each command, one in a line."""
     scratch.mkdir()
-    forms = commands.answers(release.version, release.python, release.daemon, scratch)
+    forms = commands.answers(release.python, release.daemon, scratch)
     lines = (f"{json.dumps(it)}: {json.dumps(forms[it], default=sorted)}" for it in forms)
-    (GOLDEN / release.version / "commands.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+    (GOLDEN / "commands.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
 
 def record_stored(release: Release, folder: Path, scratch: Path) -> None:
@@ -185,7 +215,9 @@ def main(version: str) -> None:
             release = Release(version, COMMAND, sys.executable)
         if not folder.exists():
             record_stored(release, folder, scratch)
-        if version in COMMITS:
+        if not (folder / "backup").exists():
+            record_backup(release, folder / "backup", scratch / "backup")
+        if version == PREVIOUS:
             record_commands(release, scratch / "commands")
 
 

@@ -1,6 +1,8 @@
-"""The bookings of this version at earlier releases."""
+"""Bookings beside the previous release, and as version 0.6.0 has stored them."""
 
 from __future__ import annotations
+
+import pytest
 
 from tests.support.polling import until
 
@@ -24,13 +26,16 @@ def test_the_previous_release_cancels_a_booking_of_this_version(cluster, previou
     until(lambda: old.ctl("digest").status == new.ctl("digest").status == 0, "equal replicas")
 
 
-def test_a_booking_keeps_its_name_after_version_0_6_0_has_edited_the_plate(cluster, version_0_6_0):
-    new = cluster.start("gary")
-    new.read("list", "add", *TICKET)
-    new.read("list", "add", *BOOKING, "--until", "2091-12-31")
-    new.stop()
+@pytest.mark.parametrize("release", ["0.6.0"], indirect=True)
+def test_a_booking_keeps_its_name_after_version_0_6_0_has_edited_the_plate(
+    cluster, release, previous
+):
+    node = cluster.start("gary", command=previous.daemon)
+    node.read("list", "add", *TICKET)
+    node.read("list", "add", *BOOKING, "--until", "2091-12-31")
+    node.stop()
 
-    old = cluster.start("gary", command=version_0_6_0.daemon)
+    old = cluster.start("gary", command=release.daemon)
     old.read("list", "add", "ABC123", "--merge", "--reason", "edited")
     old.read("list", "add", "ABC123", "--merge", "--from", "2092-01-01", "--until", "2092-12-31")
     old.stop()

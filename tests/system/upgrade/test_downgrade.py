@@ -7,8 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.core.lot.levels import OLDEST_READER
 from tests.support.endless_erasure import ENDLESS_ERASURE
 from tests.support.harness import Cluster, Daemon
+from tests.support.polling import until
 from tests.system.upgrade import make_samples
 from tests.system.upgrade.ctl import DEVICES, FILES
 from tests.system.upgrade.release import PREVIOUS, Release
@@ -31,8 +33,8 @@ HISTORIES = {
 }
 
 
-@pytest.mark.parametrize("release", [PREVIOUS], indirect=True)
-def test_the_previous_release_opens_a_database_that_this_version_created(
+@pytest.mark.parametrize("release", sorted({OLDEST_READER, PREVIOUS}), indirect=True)
+def test_a_release_opens_a_database_that_this_version_created(
     cluster: Cluster, release: Release
 ) -> None:
     new = cluster.start("gary")
@@ -48,18 +50,14 @@ def test_the_previous_release_opens_a_database_that_this_version_created(
     assert [item["name"] for item in old.read("tokens")["items"]] == ["north"]
 
 
-def test_an_unfinished_erasure_outlives_a_run_of_the_previous_release(
-    cluster: Cluster, previous: Release
-) -> None:
+def test_the_previous_release_finishes_an_erasure(cluster: Cluster, previous: Release) -> None:
     new = cluster.start("gary", command=ENDLESS_ERASURE)
     new.read("list", "add", "GONE1")
     assert new.ctl("forget", "GONE1", timeout_s=1).error["code"] == "timed_out"
     new.end()
     old = cluster.start("gary", command=previous.daemon)
     assert (old.read("list")["items"], old.read("status")["warning_codes"]) == ([], [])
-    assert "GONE1" in old.ctl("log", "--local").out
-    old.stop()
-    assert "GONE1" not in cluster.start("gary").ctl("log", "--local").out
+    until(lambda: "GONE1" not in old.ctl("log", "--local").out, "the erasure is finished")
 
 
 def content(daemon: Daemon) -> dict[str, object]:

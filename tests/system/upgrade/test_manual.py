@@ -1,4 +1,4 @@
-"""The commands of docs/operate/upgrading.md and upgrading-old.md, typed on two machines.
+"""The commands of docs/operate/upgrading.md, typed on two machines.
 
 The installers and the daemons are real. The machines are temporary roots, so systemd, sudo and pip
 are stand-ins, and the car park has no shared address.
@@ -18,7 +18,7 @@ import pytest
 
 from parkingd import __version__
 from tests import ROOT
-from tests.support.markdown import blocks, blocks_under, text_of
+from tests.support.markdown import blocks, blocks_under
 from tests.support.polling import until
 from tests.system.deploy.temporary_root.clone import Clone
 from tests.system.deploy.temporary_root.machine import Machine, blank_machine
@@ -31,11 +31,14 @@ pytestmark = [
 
 PAGE: Final = ROOT / "docs/operate/upgrading.md"
 STEPS: Final = ("1. Back up each machine", "2. Upgrade each machine", "3. Check each machine")
-OLD_PAGE: Final = ROOT / "docs/operate/upgrading-old.md"
-RESTORING: Final = "Restoring the backups"
-BACKUP: Final = "~/before-0.8.0.db"
+BACKUP: Final = "~/before-0.9.0.db"
 INSTALLERS_BACKUP: Final = "var/lib/parkingd/before-upgrade.db"
-REFUSAL: Final = "written by a newer parkingd"
+MIGRATE: Final = f"""{sys.executable} -c '
+from pathlib import Path
+from parkingd.storage.state.database import Database
+Database.open(Path("/var/lib/parkingd/parkingd.db")).close()'
+"""
+"""What a node of this version does before its start fails."""
 
 BEFORE_THE_UPGRADE: Final = (
     "track STAYS1 1",
@@ -50,32 +53,12 @@ BEFORE_THE_UPGRADE: Final = (
     "list add PAID5 --deny --reason unpaid",
     "list add OWES6",
 )
-IMPORT: Final = r"""echo plate,gate,time > old.csv
-printf "%s,1,$(date -Iseconds -d '5 hours ago')\n" IMPORTED1 IMPORTED2 >> old.csv
-sudo parkingd-ctl import old.csv"""
-BETWEEN_THE_BACKUPS: Final = ("track LEAVES6 1", "list add REMOVED8")
-GUARDED_SETTINGS: Final = ("gate open 1 --for 1h", "gate auto 1", "set holidays 2099-12-24")
-SINCE_THE_BACKUP: Final = (
-    "exit LEAVES2 2",
-    "exit RETURNS3 2 --region F",
-    "track RETURNS3 2 --region F",
-    "exit LEAVES6 2",
-    "exit IMPORTED2 2",
-    "track NEW5 1",
-    "list remove REMOVED2",
-    "list remove REMOVED3 --region F",
-    "list remove RENEWED4 --from 2092-01-01",
-    "list remove REMOVED8",
-    "list add PAID5",
-    "list add OWES6 --deny",
-    "list add NEW7 --group season",
-)
 
 
 @pytest.fixture
-def site(previous: Release, version_0_6_0: Release) -> Iterator[list[Clone]]:
+def site(previous: Release) -> Iterator[list[Clone]]:
     """Two machines with one car park, on which the previous release has installed itself."""
-    folders = [Path(it.python).parents[2] for it in (previous, version_0_6_0)]
+    folders = [Path(previous.python).parents[2]]
     # The machines cannot write bytecode there, and would compile a release at every start.
     packages = [it / "source/parkingd" for it in folders]
     subprocess.run((sys.executable, "-m", "compileall", "-q", *packages), check=True)
@@ -118,42 +101,11 @@ def assert_both_have(site: list[Clone], version: str, expected: dict[str, object
         assert "unknown_admission_mode" not in machine.read("status")["warning_codes"]
 
 
-def test_every_block_of_the_pages_is_under_a_heading_that_is_typed_below() -> None:
+def test_every_block_of_the_page_is_under_a_heading_that_is_typed_below() -> None:
     assert [block for it in STEPS for block in blocks_under(PAGE, it)] == blocks(PAGE, "bash")
-    assert blocks_under(OLD_PAGE, RESTORING) == blocks(OLD_PAGE, "bash")
 
 
-def restore_the_backups(site: list[Clone]) -> None:
-    """Type each step as written, with spoilt input, and twice."""
-    (save,) = blocks_under(ROOT / "docs/operate/backup.md", "Export the cars and tickets")
-    stop, restore, carry_over = blocks_under(OLD_PAGE, RESTORING)
-    one, _ = site
-    one.type(save)
-    for _ in one.spoilt(BACKUP):
-        one.type(stop, status=2)
-        assert one.machine.service()[-1] == "active"
-    for lines in (stop, restore):
-        for it in site:
-            it.type(lines)
-    one.type(save, status=1)
-    one.machine.read("wait", "--for", "synced", "--for", "members=2")
-    until(lambda: "LEAVES6" in one.machine.plates(), "the backups have merged")
-    restored = record(one.machine)
-    for name in ("cars.csv", "tickets.csv"):
-        for _ in one.spoilt(f"~/export/{name}"):
-            one.type(carry_over, status=1)
-            assert record(one.machine) == restored
-
-    one.machine.read("track", "MEANWHILE1", 1)
-    one.type(carry_over)
-    one.machine.read("list", "add", "AFTERWARDS2")
-    one.type(carry_over, status=1)
-    play(one.machine, ("remove MEANWHILE1", "list remove AFTERWARDS2"))  # Both are still there.
-
-
-def test_two_machines_go_back_with_holidays_and_further_back_from_their_backups(
-    site: list[Clone], previous: Release, version_0_6_0: Release
-) -> None:
+def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Release) -> None:
     (back_up,), (install,), (check,) = (blocks_under(PAGE, it) for it in STEPS)
     one, two = site
 
@@ -163,14 +115,16 @@ def test_two_machines_go_back_with_holidays_and_further_back_from_their_backups(
             it.type(install)
 
     play(one.machine, BEFORE_THE_UPGRADE)
-    one.type(IMPORT)
     one.type(back_up)
-    play(two.machine, BETWEEN_THE_BACKUPS)
     two.type(back_up)
     two.machine.read("wait", "--for", "synced")
     expected = record(two.machine)
     one.type("rm checked-out")  # This makes pip fail.
     assert one.type(install, status=1).count("\n") == 1
+    one.check_out(sys.executable)
+    (one.machine.root / "run/systemd/fault").write_text(MIGRATE)
+    assert "run again" in one.type(install, status=2)
+    assert_both_have(site, PREVIOUS, expected)
     install_on_each(sys.executable)
     assert_both_have(site, __version__, expected)
     one.type(f"mv {BACKUP} kept.db")
@@ -180,26 +134,7 @@ def test_two_machines_go_back_with_holidays_and_further_back_from_their_backups(
         it.type(check)
         assert not (it.machine.root / INSTALLERS_BACKUP).exists()
 
-    play(two.machine, GUARDED_SETTINGS)
+    play(two.machine, ("gate open 1 --for 1h", "set holidays 2099-12-24", "track NEW5 1"))
     expected = record(two.machine)
     install_on_each(previous.python)
     assert_both_have(site, PREVIOUS, expected)
-
-    install_on_each(sys.executable)
-    play(one.machine, SINCE_THE_BACKUP)
-    expected = record(one.machine)
-    assert_both_have(site, __version__, expected)
-    for it in site:
-        it.check_out(version_0_6_0.python)
-        assert REFUSAL in it.type(install, status=2)
-    assert REFUSAL in text_of(OLD_PAGE)
-
-    restore_the_backups(site)
-    assert "access_unconfirmed" in one.type(check, status=1)
-    assert (one.machine.root / INSTALLERS_BACKUP).exists()
-    one.type("sudo parkingd-ctl access confirm")
-    install_on_each(previous.python)
-    install_on_each(version_0_6_0.python)
-    assert_both_have(site, version_0_6_0.version, expected)
-    for it in site:
-        assert "access_unconfirmed" not in it.machine.read("status")["warning_codes"]

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from parkingd.core.lot.levels import OLDEST_READER
+from parkingd.storage.state.database_format import FORMAT
 from parkingd.storage.state.stored_lot import is_of_this_version
 from tests.support.harness import agree
 from tests.support.polling import until
@@ -65,8 +67,8 @@ def test_a_member_that_missed_the_upgrade_is_refused_and_brings_its_cars_later(c
     diane.wait_for("members=2", "synced")
     until(lambda: is_of_this_version(cluster.data_dir("diane")), "diane has stored the new level")
     diane.stop()
-    if release.version in ("0.1.0", "0.2.0"):  # The later releases know this format.
-        assert "(format 3)" in cluster.fail_to_start("diane", command=release.daemon).err
+    if release.version < OLDEST_READER:
+        assert f"(format {FORMAT})" in cluster.fail_to_start("diane", command=release.daemon).err
     diane = cluster.start("diane")
     served_once([gary, diane], GATES)
     gary.read("enter", "NEW1", 1)

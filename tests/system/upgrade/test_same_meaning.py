@@ -103,12 +103,12 @@ def test_an_upgrade_from_the_previous_release(machine, previous):
 
 
 def test_the_way_back(machine, previous):
-    """`test_downgrade` compares the stored data, and `test_all_clear` the messages."""
+    """`test_downgrade` compares the stored data."""
     data = machine.write(TREE)
     assert machine.answers(previous.python, data) == machine.answers(TREE, data)
 
 
-@pytest.mark.parametrize("release", ["0.5.0", "0.6.0"], indirect=True)
+@pytest.mark.parametrize("release", ["0.5.0", "0.6.0", "0.7.0"], indirect=True)
 def test_an_upgrade_that_skips_a_release(machine, release):
     data = machine.write(release.python)
     assert machine.answers(TREE, data) == machine.answers(release.python, data)
@@ -127,11 +127,11 @@ class TestDataOfVersion040:
         self, machine, release, version_0_5_0
     ):
         data = machine.write(release.python)
-        for first, second in ((version_0_5_0.python, TREE), (TREE, version_0_5_0.python)):
+        for first in (version_0_5_0.python, TREE):
             with machine.opened(first, data) as (node, upgraded):
                 inside = node.read("lot")["inside"]
             assert (inside == machine.site.inside) == (first == TREE)
-            assert machine.answers(second, upgraded)["inside"] == inside
+            assert machine.answers(TREE, upgraded)["inside"] == inside
 
     def test_stay_hours_keeps_the_count_of_a_loop_through_version_0_5_0(
         self, cluster, release, version_0_5_0

@@ -55,12 +55,18 @@ def test_both_versions_agree_while_it_is_absent_and_once_it_is_forgotten(
 
 
 @pytest.mark.parametrize("release", ["0.4.0"], indirect=True)
-def test_both_versions_compute_the_old_checksums_for_an_absent_member_of_level_4(
+def test_both_versions_agree_once_an_absent_member_of_level_4_is_forgotten(
     cluster, release, previous
 ):
+    """Until then the previous release computes another checksum: see docs/operate/upgrading.md."""
     old = [cluster.start(name, command=release.daemon) for name in ("joe", "gary", "diane")]
     old[-1].wait_for("members=3", "synced")
     for node in old:
         node.stop()
-    gary = cluster.start("gary", command=previous.daemon)
-    assert_two_new_nodes_agree_with(gary, cluster)
+    nodes = gary, diane = cluster.start("gary", command=previous.daemon), cluster.start("diane")
+    gary.wait_for("members=2")
+    gary.read("track", "A1", 1)
+    diane.read("track", "B2", 1)
+    until(lambda: gary.plates() == diane.plates() == ["A1", "B2"], "both have both cars")
+    gary.read("members", "forget", "joe")
+    agree(nodes)

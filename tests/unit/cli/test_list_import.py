@@ -6,9 +6,7 @@ from pathlib import Path
 
 import pytest
 
-import parkingd
 from parkingd.carpark.operator import list_writes
-from parkingd.core.plates.normalization import REGION_MARK
 from tests.sim.models.list_imports import Failing, Import, Importer
 from tests.support.ruled_lots import lot_with
 
@@ -22,16 +20,6 @@ def node(tmp_path: Path) -> Importer:
 
 def listed(node: Importer) -> list[str]:
     return [it["plate"] for it in node.http("list")["items"]]
-
-
-def test_a_node_of_0_7_gets_the_removal_of_another_spelling_first_and_the_others_last(
-    node: Importer, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    node.command(Import("KA314\nOLD1", **STAFF))
-    monkeypatch.setattr(parkingd, "__version__", "0.7.0")
-    assert node.send("command", Import("plate,region\nKA314,D", **STAFF)) == (0, [])
-    assert node.verbs[-3:] == ["list_remove", "list_rows", "list_remove"]
-    assert listed(node) == [f"KA314{REGION_MARK}D"]
 
 
 def test_a_failed_removal_stops_the_import(node: Importer) -> None:

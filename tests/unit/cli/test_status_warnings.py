@@ -9,17 +9,15 @@ from parkingd.cli.session.ctl_session import Session
 
 
 @pytest.mark.parametrize(("is_terminal", "label"), [(True, "critical"), (False, "warning")])
-def test_the_worst_comes_first_and_a_shared_remedy_once(
-    capsys, monkeypatch, is_terminal, label
-) -> None:
+def test_a_shared_remedy_is_shown_once(capsys, monkeypatch, is_terminal, label) -> None:
     monkeypatch.setattr("sys.stderr.isatty", lambda: is_terminal)
     session = Session("status", parser_of("status").parse_args(["-o", "table"]), {})
     session.show(
         {
             "kind": "Status",
-            "warnings": ["something new", "the relay fails", "the lane is down"],
-            "warning_codes": ["of_a_later_version", "barrier_failed", "lane_down"],
-            "warning_remedies": ["Upgrade.", "Plug it in.", "Plug it in."],
+            "warnings": ["the lane is down", "the relay fails", "something new"],
+            "warning_codes": ["lane_down", "barrier_failed", "of_a_later_version"],
+            "warning_remedies": ["Plug it in.", "Plug it in.", "Upgrade."],
         }
     )
     assert capsys.readouterr().err.splitlines() == [

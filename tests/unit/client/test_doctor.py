@@ -10,7 +10,6 @@ import pytest
 from parkingd import __version__
 from parkingd.client.doctor.checkup import examine
 from parkingd.client.doctor.findings import check_of
-from parkingd.client.doctor.older_daemons import _RELEASED_TEXTS
 from parkingd.protocol.api.node_warnings import WarningKind
 
 STATUS = {"node": "gary", "cluster": "default", "ready": True, "synced": True, "lot": None}
@@ -124,6 +123,7 @@ def test_a_fault_that_the_answers_reveal_is_one_finding(does_node_warn: bool) ->
         "status": STATUS | warned if does_node_warn else STATUS,
         "machine": MACHINE | {"data_dir": "/lost", "free_bytes": None, "api_port": None},
         "settings": {"items": []},
+        "recipients": {"items": []},
         "members": {"items": [{"name": "gary", "state": "alive", "version": ""}]},
         "devices": {"items": [{"device": "gates.1.plates", "node": None, "state": "unknown"}]},
         "cameras": {"items": [{"name": "north", "state": "unreachable", "nodes": ["joe"]}]},
@@ -137,10 +137,6 @@ def test_every_warning_of_the_node_is_a_finding() -> None:
     codes = [kind.code for kind in WarningKind]
     status = STATUS | dict.fromkeys(("warnings", "warning_codes", "warning_remedies"), codes)
     assert {it["code"] for it in examine({"status": status})["items"]} >= set(codes)
-
-
-def test_the_remedy_for_a_warning_without_a_code_needs_no_values() -> None:
-    assert not [kind for kind in _RELEASED_TEXTS.values() if "{" in kind.remedy]
 
 
 @pytest.mark.parametrize(

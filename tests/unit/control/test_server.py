@@ -4,7 +4,6 @@ import asyncio
 import socket
 import stat
 import threading
-import time
 from collections.abc import Callable, Iterator
 from itertools import pairwise
 from pathlib import Path
@@ -16,7 +15,6 @@ import zmq
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.control import listener
 from parkingd.control import server as control
-from parkingd.control.deadlines import HANDSHAKE_MS, DeadlineTracker
 from parkingd.control.server import ControlServer
 from parkingd.errors import ConfigError
 from parkingd.formats.control import zmtp
@@ -418,29 +416,6 @@ def test_the_node_learns_that_a_deadline_has_passed_or_is_unknown(
     assert answer(client).body["code"] == "timed_out"
 
 
-def test_a_request_without_an_absolute_deadline_expires_during_a_longer_pause(
-    server: RunningServer, connect: Connect
-) -> None:
-    """Clients of version 0.1.0 send only a relative timeout."""
-    client = connect(server)
-    client.send(request(1, "lot"))
-    assert answer(client).id == 1
-    is_paused = threading.Event()
-
-    def pause() -> None:
-        is_paused.set()
-        time.sleep(1.5)
-
-    server.on_loop(pause)
-    assert is_paused.wait(TIMEOUT_S)
-    client.send(request(2, "exit", deadline_ms=1_200, plate="A1", gate=1))
-    client.send(request(3, "exit", deadline_ms=60_000, plate="A2", gate=1))
-    assert [answer(client).id, answer(client).id] == [2, 3]
-    assert [left_ms > 0 for left_ms, _ in server.times[1:]] == [False, True]
-    assert [each.asked_ms for each in server.node.seen[1:]] == [None, None]
-    until(lambda: lot_is_answered(server))
-
-
 def test_the_node_receives_the_time_of_the_first_attempt(
     server: RunningServer, connect: Connect
 ) -> None:
@@ -454,19 +429,6 @@ def test_the_node_receives_the_time_of_the_first_attempt(
     for each in (from_future, old):
         assert each.asked_ms is not None
         assert now_ms <= each.asked_ms <= boot_ms()
-
-
-def test_requests_read_just_after_a_pause_are_treated_as_queued_during_it() -> None:
-    """A client that connected during the pause sends after the socket was first seen empty."""
-    deadlines = DeadlineTracker(0)
-    deadlines.note_poll(10_000)
-    deadlines.note_empty(10_000)
-    old = Request(1, "exit", {}, 5_000)
-    assert deadlines.times_of(old, 10_001) == (5_000, None, None)
-    deadlines.note_poll(10_000 + HANDSHAKE_MS)
-    deadlines.note_empty(10_000 + HANDSHAKE_MS)
-    now_ms = 10_001 + HANDSHAKE_MS
-    assert deadlines.times_of(old, now_ms) == (now_ms + 5_000, now_ms, None)
 
 
 def test_a_deleted_socket_file_is_recreated(server: RunningServer) -> None:

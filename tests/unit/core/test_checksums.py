@@ -39,16 +39,7 @@ def state_of(*changed):
     return state
 
 
-def test_the_checksums_of_level_4_are_those_that_version_0_4_0_computes():
-    state = state_of(JOIN._replace(level=4))
-    assert (state.checksum().hex(), state.list_checksum()) == (
-        "9c197bdbd1c83a9a995fe7e623c0dfe2",
-        8344673225927761919,
-    )
-    assert state.combined_checksum() == state.checksum()
-
-
-def test_the_checksums_of_level_5_do_not_depend_on_the_version_of_python():
+def test_the_checksums_do_not_depend_on_the_version_of_python():
     state = state_of(SETTING._replace(value=HEART), LISTING._replace(reason=HEART))
     assert (state.checksum().hex(), state.list_checksum()) == (
         "3c6f8ddcb66c563d29030044468a1778",

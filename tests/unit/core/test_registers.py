@@ -110,13 +110,11 @@ def test_a_lot_is_closed_when_every_gate_is() -> None:
     )
 
 
-def test_only_the_checksum_of_level_4_ignores_the_reason_of_a_setting() -> None:
-    """Nodes that do not know the reason drop it in snapshots."""
+def test_the_checksum_covers_the_reason_of_a_setting() -> None:
     plain, full = LotMetadata(), LotMetadata()
     for lot, more in ((plain, ()), (full, ("fair week", 100))):
         lot.absorb(FOUND)
         lot.absorb(ev.Event(1, 3, from_ms(11), ev.Setting("spaces", 120, None, *more)))
-    assert checksums_of(plain).level_4_checksum() == checksums_of(full).level_4_checksum()
     assert checksums_of(plain).snapshot_checksum() != checksums_of(full).snapshot_checksum()
 
 

@@ -40,7 +40,6 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
 )
 from tests.support.control_fake import NOON, NOON_MS, FakeNode
-from tests.support.golden_control import STORY
 from tests.support.sample_documents import Reading, Survey
 
 FIELDS: list[tuple[Command, str, set[str]]] = [
@@ -127,16 +126,6 @@ def test_a_new_answer_becomes_a_document_by_its_declaration_alone() -> None:
 def test_a_field_whose_type_has_no_json_form_is_refused() -> None:
     with pytest.raises(TypeError, match="has no JSON form"):
         to_document(make_dataclass("Odd", [("gates", set[int])])({1}))
-
-
-def test_the_keys_of_a_reply_keep_the_order_of_version_0_1_0() -> None:
-    node = FakeNode()
-    replies = [to_wire(outcome) for command, _, _ in FIELDS for outcome in node(command)]
-    keys = {kind: list(body) for kind, body in replies}
-    recorded = [frame for command in STORY for frame in command.answered if frame["kind"] in keys]
-    assert {"Decision", "Lot", "Status"} <= {frame["kind"] for frame in recorded}
-    for frame in recorded:
-        assert [key for key in keys[frame["kind"]] if key in frame["body"]] == list(frame["body"])
 
 
 def test_a_decision_has_the_fence_and_the_request_id_in_hex() -> None:

@@ -61,9 +61,9 @@ def test_tables_have_no_remarks() -> None:
     assert "remarks" not in " ".join((*as_tsv(document), *as_table(document, False)))
 
 
-def test_a_certificate_is_taken_from_a_remark_or_from_the_text_of_a_released_daemon() -> None:
+def test_a_certificate_is_taken_from_a_remark() -> None:
     rows = [
         {"reason": "any words", "remark": {"values": {"port": "443", "fingerprint": "a" * 64}}},
         {"reason": f'it accepts only HTTPS: port 8443 has fingerprint = "{"b" * 64}"'},
     ]
-    assert offered_certificates(rows) == {("443", "a" * 64), ("8443", "b" * 64)}
+    assert offered_certificates(rows) == {("443", "a" * 64)}

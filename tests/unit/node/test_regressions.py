@@ -6,104 +6,18 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.core.events.records import Stay
-from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import DOT_ORIGIN
-from parkingd.protocol.api.commands import Remove
-from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.cluster.lifecycle import founding
 from parkingd.protocol.context.node_context import from_wire, to_wire
-from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import (
     Heartbeat,
     Hello,
     SnapshotHeader,
     SnapshotRequest,
 )
-from tests.sim.engine.disk import Image
-from tests.sim.properties.strategies import pack_record
-from tests.support.scripted import WALL_MS, Box, Stage
+from tests.support.scripted import WALL_MS, Stage
 from tests.support.steps import renew
 from tests.unit.protocol.clock.wrong_clocks import clock_warnings, minted_ms
 from tests.unit.protocol.replication.joiner import a_joiner, header
-
-# --- pending stays -------------------------------------------------------------------------------
-
-
-def orphan(stage: Stage, *records: bytes) -> Box:
-    """Start an upgraded node that abandoned its lot under 0.1.0 and kept these stays as pending."""
-    box = stage.box("c", 3)
-    box.disk.restore(Image(pending=dict(enumerate(records, start=1))), noticed=False)
-    return box.start(knows=["a", "b"])
-
-
-@pytest.mark.parametrize("how", ["exit", "removal"])
-def test_a_pending_stay_that_this_lot_has_closed_is_not_recorded_again(
-    how: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """Seed 40102: the tombstone was collected long ago, so only the dot shows that the stay is
-    known.
-
-    The stay had no request id, so no request effect is stored either.
-    """
-    monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
-    stage = Stage()
-    a, b = stage.found("a", "b", gates=1)
-    a.track("KA1")
-    (stay,) = a.node.state.stays.visible("KA1")
-    if how == "exit":
-        a.exit("KA1")
-    else:
-        a.ask(Remove("KA1", None, None), Change)
-    stage.pass_ms(8_000)
-    assert a.node.state.stays.tombstone_count == 0
-    c = orphan(stage, pack_record(stay))
-    stage.pass_ms(8_000)
-    assert c.node.is_synced(), "nothing is pending"
-    for box in (a, b, c):
-        assert box.shown("KA1") == set()
-
-
-def test_a_pending_stay_that_this_lot_already_holds_is_not_recorded_again() -> None:
-    stage = Stage()
-    a, b = stage.found("a", "b", gates=1)
-    entry = a.track("KA1")
-    (stay,) = a.node.state.stays.visible("KA1")
-    c = orphan(stage, pack_record(stay))
-    stage.pass_ms(8_000)
-    assert c.node.is_synced()
-    for box in (a, b, c):
-        assert box.shown("KA1") == {entry}
-
-
-@pytest.mark.parametrize("has_left", [False, True])
-def test_a_pending_stay_of_another_lot_is_recorded_unless_its_car_has_left_since(
-    has_left: bool,
-) -> None:
-    stage = Stage()
-    a, _ = stage.found("a", "b", gates=1)
-    stay = Stay(1, 9, from_ms(a.now.wall_ms - 60_000), "KA1", 1, None)
-    if has_left:
-        a.exit("KA1")
-    orphan(stage, pack_record(stay))
-    stage.pass_ms(3_000)
-    assert bool(a.shown("KA1")) != has_left
-
-
-def test_the_next_slice_of_pending_stays_does_not_wait_for_a_heartbeat(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr(founding, "IMPORT_ROWS_MAX", 1)
-    stage = Stage()
-    stays = {n: pack_record(Stay(n, 9, from_ms(WALL_MS), f"KA{n}", 1, None)) for n in range(1, 21)}
-    slow = {"heartbeat_ms": 5_000, "suspect_after_ms": 20_000, "dead_after_ms": 40_000}
-    (a,) = stage.found("a", gates=1, **slow)
-    b = stage.box("b", 2, **slow)
-    b.disk.restore(Image(pending=stays), noticed=False)
-    b.start(knows=["a"])
-    stage.pass_ms(7_500)
-    assert a.node.state.stays.visible_count == 20
-
 
 # --- clocks --------------------------------------------------------------------------------------
 

@@ -15,8 +15,9 @@ import pytest
 from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
     Body,
-    Capacity,
     Enter,
+    Exit,
+    Freeze,
     Listing,
     Removal,
     Unknown,
@@ -54,7 +55,7 @@ def mint_later(box: Box, kind: int, *fields: object) -> Dot:
 
 def know(patch: pytest.MonkeyPatch, kind: int, body: Callable[[Any, int], Body]) -> None:
     """Register this kind of event for every node that starts from now on."""
-    one_field = layout(Capacity, 1, delta=SEQ)
+    one_field = layout(Freeze, 1, replica=SEQ)
     patch.setitem(event_arrays.LAYOUTS, kind, one_field._replace(unpack=body))
 
 
@@ -66,8 +67,9 @@ def upgrade(box: Box) -> None:
     box.stage.pass_ms(5_000)
 
 
-def capacity(fields: Any, _: int) -> Body:
-    return Capacity(fields[0])
+def unmatched_exit(fields: Any, _: int) -> Body:
+    """No checksum covers a tombstone."""
+    return Exit("KB2", fields[0], None)
 
 
 def entry(fields: Any, _: int) -> Body:
@@ -100,11 +102,11 @@ def test_an_unknown_event_survives_a_restart_and_takes_effect_after_the_upgrade(
     dot = mint_later(a, OUTSIDE_CHECKSUM, 7)
     upgrade(b)
     assert set(b.node.state.unknown.events) == {dot}
-    know(monkeypatch, OUTSIDE_CHECKSUM, capacity)
+    know(monkeypatch, OUTSIDE_CHECKSUM, unmatched_exit)
     for _ in range(2):  # The second start loads what the first one saved.
         upgrade(b)
         assert not b.node.state.unknown.events
-        assert b.node.state.metadata.events["capacity", *dot].body == Capacity(7)
+        assert [it.gate for it in b.node.state.stays.tombstones_of("KB2")] == [7]
         assert not warns(b, WarningKind.UNKNOWN_EVENTS)
     assert set(a.node.state.unknown.events) == {dot}, "a has not been upgraded"
 
@@ -113,7 +115,7 @@ def test_nodes_of_two_versions_have_the_same_checksum(monkeypatch: pytest.Monkey
     stage = Stage()
     a, b = stage.found("a", "b", gates=1)
     mint_later(a, OUTSIDE_CHECKSUM, 7)
-    know(monkeypatch, OUTSIDE_CHECKSUM, capacity)
+    know(monkeypatch, OUTSIDE_CHECKSUM, unmatched_exit)
     upgrade(b)
     a.track("KA1")
     stage.pass_ms(15_000)

@@ -2,30 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import MISSING, Field, fields
-from typing import Any
-
-import pytest
-
-from parkingd.client import answers
 from tests.support.sample_documents import Survey
-from tools.docs.client_answers import RELEASED, classes
-
-
-def declaration(field: Field[Any]) -> str:
-    default = field.default if field.default_factory is MISSING else field.default_factory()
-    return f"{field.type}" if default is MISSING else f"{field.type} = {default!r}"
-
-
-@pytest.mark.parametrize("name", RELEASED)
-def test_a_released_class_keeps_its_fields_and_gives_new_ones_a_default(name: str) -> None:
-    found = {field.name: declaration(field) for field in fields(getattr(answers, name))}
-    assert [field for field in found if field in RELEASED[name]] == list(RELEASED[name])
-    for field, declared in found.items():
-        if released := RELEASED[name].get(field):
-            assert released in (declared, declared.partition(" = ")[0]), field
-        else:
-            assert " = " in declared, f"older daemons do not send {field}: give it a default"
+from tools.docs.client_answers import classes
 
 
 def test_a_new_answer_gets_a_class_by_its_declaration_alone() -> None:

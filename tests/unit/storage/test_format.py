@@ -1,4 +1,4 @@
-"""An opened database has format 3, which versions 0.1.0 and 0.2.0 refuse."""
+"""An opened database has the newest format."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from tests.support.samples import GOLDEN
 
 
 @pytest.mark.parametrize(
-    "sample", [None, "0.1.0/gary", *(f"0.{minor}.0/local/gary" for minor in (2, 3, 4, 5, 6))]
+    "sample", [None, "0.1.0/gary", *(f"0.{minor}.0/local/gary" for minor in range(2, 9))]
 )
-def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str | None) -> None:
+def test_a_database_gets_format_5_when_it_is_opened(tmp_path: Path, sample: str | None) -> None:
     path = tmp_path / "parkingd.db"
     if sample is not None:
         with closing(sqlite3.connect(path)) as file:
@@ -25,4 +25,4 @@ def test_a_database_gets_format_3_when_it_is_opened(tmp_path: Path, sample: str 
     Database.open(path).close()
     assert is_of_this_version(tmp_path) == (sample is None), "a lot has yet to record the level"
     with closing(sqlite3.connect(path)) as file:
-        assert file.execute("PRAGMA user_version").fetchone() == (3,)
+        assert file.execute("PRAGMA user_version").fetchone() == (5,)

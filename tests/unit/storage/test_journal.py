@@ -281,7 +281,7 @@ def test_a_database_of_format_1_is_migrated_without_loss(tmp_path: Path) -> None
     node.commit(Persist(journal=LINES, token=1))
     node.close()
     with closing(sqlite3.connect(path / "parkingd.db")) as now:
-        assert now.execute("PRAGMA user_version").fetchone() == (3,)
+        assert now.execute("PRAGMA user_version").fetchone() == (5,)
     node = Node(path)
     assert (node.state.journal_seq, node.lines()) == (4, list(LINES))
     node.close()

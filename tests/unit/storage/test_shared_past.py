@@ -746,6 +746,7 @@ def test_a_file_of_version_0_2_0_keeps_and_shares_the_counts_of_expired_lines(
     gates = stored(tmp_path / "db")
     with closing(sqlite3.connect(tmp_path / "db")) as older:
         older.executescript("DROP TABLE quarter; DROP TABLE anchor; DROP TABLE unjudged")
+        older.execute("PRAGMA user_version = 2")
     with closing(Database.open(tmp_path / "db")) as database:
         history = MemoryHistory(database.history.connection)
         new = MemoryHistory.empty()

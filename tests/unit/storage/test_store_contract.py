@@ -176,7 +176,7 @@ def events(state: StoredState) -> list[tuple[int, int, bytes]]:
 
 def content(state: StoredState) -> tuple[object, ...]:
     """All stored data that belongs to the node."""
-    return (events(state), (*state.records,), (*state.requests,), state.meta, state.pending)
+    return (events(state), (*state.records,), (*state.requests,), state.meta)
 
 
 def run(origin: int, first: int, last: int) -> Run:
@@ -186,7 +186,7 @@ def run(origin: int, first: int, last: int) -> Run:
 def test_a_new_disk_is_fresh_and_empty(bench: Bench) -> None:
     state = bench.start()
     assert state.fresh
-    assert content(state) == ([], (), (), {}, ())
+    assert content(state) == ([], (), (), {})
     assert state.warnings == ()
     assert 0 < state.replica <= REPLICA_MAX
     assert state.replica >> 32 == WALL_MS // 1000
@@ -331,7 +331,6 @@ def test_wipe_deletes_all_but_meta_and_precedes_the_rest_of_its_batch(bench: Ben
         ((B, 2, b"new"),),
         (),
         {"key1": b"x", "key2": b"y"},
-        (),
     )
 
 

@@ -15,11 +15,8 @@ from tools.bench.drivers.judge import HELPED_S, PROMPT_S, Message, Switching, ju
 from tools.bench.drivers.plan import SHORT, WHOLE, Day, plan
 from tools.bench.drivers.site import Site
 from tools.bench.figures import Figure, Unavailable
-from tools.bench.processes import Lot
 
 SEED: Final = 0
-NEAR_MATCH: Final = {None: "damaged", "0.6.0": "damaged", "0.7.0": "damaged"}
-"""Release -> the setting that its manual recommends. None is the working tree."""
 FAULT_LEAD_S: Final = 0.2
 """A part fails or returns this long before the driver of the same second."""
 
@@ -31,13 +28,11 @@ class Step(NamedTuple):
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
     """Play one day, whatever ``runs`` is."""
-    if Lot.release not in NEAR_MATCH:
-        raise Unavailable(f"the day has no settings for version {Lot.release}")
     if shutil.which("mosquitto") is None:
         raise Unavailable("mosquitto is not installed")
     day = plan(SHORT if quick else WHOLE, SEED)
     with ExitStack() as cleanup:
-        site = Site(day, NEAR_MATCH[Lot.release], cleanup)
+        site = Site(day, cleanup)
         began_s = time.monotonic()
         lag_s = _play(_steps(day, site, began_s), began_s)
         pulses = [

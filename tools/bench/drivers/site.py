@@ -26,8 +26,6 @@ from tools.bench.lane_site import TOKEN
 from tools.bench.processes import Lot, Node, in_sync
 
 NAMES: Final = ("lane-1", "lane-2")
-WITHOUT_WAITING: Final = ("0.6.0",)
-"""The releases that lack ``notify add --waiting``."""
 POST_S: Final = 6
 """How long the camera waits for a response."""
 DISK_BYTES: Final = 1 << 30
@@ -55,7 +53,7 @@ barrier = { kind = "shelly", host = "%s", input = "open-only" }
 class Site:
     """All ports and folders are its own, so several sites can run side by side."""
 
-    def __init__(self, day: Day, near_match: str, cleanup: ExitStack) -> None:
+    def __init__(self, day: Day, cleanup: ExitStack) -> None:
         folder = Path(cleanup.enter_context(TemporaryDirectory(prefix="pkb", dir=Lot.directory)))
         self._disks = {name: cleanup.enter_context(closing(_disk(folder / name))) for name in NAMES}
         self._lot = cleanup.enter_context(Lot())
@@ -79,7 +77,7 @@ class Site:
         nodes = [self._start_node(name) for name in NAMES]
         for node in nodes:
             in_sync(node.connect(TIMEOUT_S), len(NAMES))
-        self._configure(nodes[0], day, near_match)
+        self._configure(nodes[0], day)
 
     def send(self, report: Report) -> None:
         """Publish a report, or post it to both nodes. No reader repeats a report."""
@@ -138,7 +136,7 @@ class Site:
         for node in self._lot.nodes.values():
             node.wait_for(f"members={len(NAMES)}", "synced")
 
-    def _configure(self, node: Node, day: Day, near_match: str) -> None:
+    def _configure(self, node: Node, day: Day) -> None:
         holders = self._lot.home / "holders.csv"
         holders.write_text("\n".join(["plate", *day.holders]))
         node.read("list", "import", str(holders))
@@ -148,10 +146,9 @@ class Site:
         for plate in day.parked:
             node.read("track", plate, ENTRANCE, "--time", "10h")
         node.read("set", "admit", "known")
-        node.read("set", "near-match", near_match)
+        node.read("set", "near-match", "damaged")
         self._broker.apply(node, DEVICES % tuple(it.address for it in self.relays.values()))
-        waiting = () if Lot.release in WITHOUT_WAITING else ("--waiting",)
-        node.read("notify", "add", "phone", f"json://{self.webhook.address}/", *waiting)
+        node.read("notify", "add", "phone", f"json://{self.webhook.address}/", "--waiting")
         self.assert_whole()
 
     def _start_node(self, name: str) -> Node:

@@ -5,7 +5,7 @@ a passage.
 
 A leg is withdrawn by a removal whose request id is derived from that of the leg, so several nodes
 may withdraw it at once. If the leg had ended a stay, that stay is restored, also under a derived
-request id. Older versions apply all of these events as they are.
+request id.
 """
 
 from __future__ import annotations

@@ -6,8 +6,8 @@ A *passage* is one car at one gate, however many messages report it. `track`, `e
 A passage has no storage of its own. It is a chain of remembered requests with derived ids, so it is
 on every disk and in snapshots, and nodes that get the same message at once record the same request:
 
-  - Each *leg* is an ordinary entry or exit. The first has the id of the passage, as version 0.2.0
-    records it. Another direction withdraws the last leg and begins the next.
+  - Each *leg* is an ordinary entry or exit. The first has the id of the passage. Another direction
+    withdraws the last leg and begins the next.
   - Backing out withdraws the last leg and *ends* the next, which another node may have begun.
   - The id of each message is remembered, and each revision that is greater than the last.
 """

@@ -61,7 +61,7 @@ def _successors(stays: Stays, closers: dict[bytes, list[Tombstone]]) -> dict[Tom
     """For each removal that merges a request into one of the requests in ``closers``: that target
     request (the successor).
 
-    Older versions do not name the successor, so it is inferred:
+    If a stored removal does not name its successor, the successor is inferred:
 
     - If an entry has replaced a stay, that entry is the event just before the removal.
     - A second reading belongs to the stay that the same request has replaced at another node.

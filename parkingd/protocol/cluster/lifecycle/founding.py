@@ -12,22 +12,19 @@ no event is recorded again. Both sides continue under the smaller lot id, which 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import cast
 
-from parkingd.core.events.kinds import FLAG_MERGED, Enter, Found, Join, Setting
-from parkingd.core.events.records import Stay, dot_of, stay_cause, stay_since_ms
+from parkingd.core.events.kinds import Found, Join, Setting
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import founder_of, lot_id
 from parkingd.core.lot.registers import CAMERA_DEFAULTS, THRESHOLD_KEYS
 from parkingd.core.state.merge_notes import CONFIGURED_REASON, FOUNDING_VALUES
-from parkingd.core.time.hybrid import from_ms, physical_ms
+from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level, Stop
 from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.protocol.wire.messages import Address, Hello, Sender
 
 HANDSHAKE_WAIT_FACTOR = 2
@@ -267,26 +264,3 @@ class Founding:
             return None
         at = self._ready_ms + self._shared.settings.amnesia_check_ms
         return at if at > now_ms else now_ms + 250
-
-    # --- pending stays from version 0.1.0 ------------------------------------------------
-
-    def record_pending(self, now: Now) -> int:
-        """Record the stays that version 0.1.0 carried over from a lot that it abandoned, at most
-        `IMPORT_ROWS_MAX` per call. Returns the number recorded."""
-        shared = self._shared
-        replica, state = shared.replica, shared.replica.state
-        recorded = 0
-        for number, record in list(replica.pending.items())[:IMPORT_ROWS_MAX]:
-            stay = cast(Stay, record)
-            cause = stay_cause(stay)
-            since_ms = stay_since_ms(stay)
-            has_left = physical_ms(state.stays.latest_tombstone_time(stay.plate)) > since_ms
-            is_known = state.context.contains(*dot_of(stay))  # The stay came from this very lot.
-            if state.stays.request_effect(cause) is None and not has_left and not is_known:
-                body = Enter(
-                    stay.plate, stay.gate, cause, (), stay.extra.raw, since_ms, FLAG_MERGED
-                )
-                replica.mint(body, shared.event_time_ms(now))
-                recorded += 1
-            replica.pending_recorded(number)
-        return recorded

@@ -142,8 +142,6 @@ def unpack_address_book(packed: bytes) -> dict[str, Whereabouts]:
         match fields:
             case [int(replica), str(host), int(port), int(incarnation)]:
                 entries[str(name)] = Whereabouts(str(name), replica, incarnation, host, port)
-            case [int(replica), str(host), int(port)]:  # The format of earlier versions.
-                entries[str(name)] = Whereabouts(str(name), replica, 0, host, port)
             case _:
                 return {}
     return entries

@@ -127,8 +127,8 @@ class LineVerdict(NamedTuple):
 
 
 DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
-"""The verdict that version 0.3.0 gave to a repeat far from its original; this version only reads
-it. Its basis has always expired, so it is final. Such a line is never the original of another
+"""The verdict that version 0.3.0 has stored for a repeat far from its original.
+Its basis has always expired, so it is final. Such a line is never the original of another
 repeat, because a repair may move it before the line that counts."""
 
 IsGone: TypeAlias = Callable[[str, int], bool]

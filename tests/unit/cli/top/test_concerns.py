@@ -13,6 +13,12 @@ from parkingd.cli.top.model import Message, Model, after
 from parkingd.cli.top.ui import Ui
 from tests.unit.cli.top.polls import moment, polled, replicated
 
+WAITING = {"verdict": {"state": "waiting", "text": "any text"}}
+
+
+def warning(code: str) -> dict[str, Any]:
+    return {"warnings": ["any text"], "warning_codes": [code], "warning_remedies": [""]}
+
 
 def folded(*messages: Message) -> Model:
     model = Model()
@@ -27,7 +33,7 @@ def first_line(model: Model) -> str:
 
 
 def silent(second: float, silent_s: float) -> Message:
-    look = polled(second)
+    look = polled(second, **WAITING)
     look.members["items"].append({"name": "joe", "state": "dead", "last_heard_s": silent_s})
     return look
 
@@ -58,17 +64,7 @@ def test_a_long_silent_node_is_degraded_from_the_first_poll() -> None:
     assert "DEGRADED" in line
 
 
-@pytest.mark.parametrize(
-    "more",
-    [
-        {"warnings": ["a daemon without codes"]},
-        {"warnings": ["any text"], "warning_codes": ["slow_disk"]},
-        {"warnings": ["any text"], "warning_codes": ["of_a_later_version"]},
-        {"ready": False},
-        {"synced": False},
-        {"verdict": {"state": "waiting", "text": "any text"}},
-    ],
-)
+@pytest.mark.parametrize("more", [warning("slow_disk"), warning("of_a_later_version"), WAITING])
 def test_a_warning_is_degraded_at_once_and_waiting_after_a_grace_period(
     more: dict[str, Any],
 ) -> None:
@@ -81,14 +77,8 @@ def test_a_warning_is_degraded_at_once_and_waiting_after_a_grace_period(
     assert "all is well" in first_line(after(model, polled(102 + GRACE_S)))
 
 
-def test_critical_warnings_come_first() -> None:
-    codes = ["slow_disk", "clock_skew", "no_quorum"]
-    model = folded(polled(100, warnings=["b", "c", "d"], warning_codes=codes))
-    assert [concern.text for concern in model.concerns()] == ["d", "b", "c"]
-
-
 def test_a_concern_that_was_there_before_the_dashboard_is_as_old_as_the_daemon() -> None:
-    warned = {"ready": False}
+    warned = WAITING
     assert "DEGRADED" in first_line(folded(polled(GRACE_S, **warned)))
     assert "DEGRADED" not in first_line(folded(polled(GRACE_S - 1, **warned)))
 
@@ -104,7 +94,7 @@ def test_briefly_differing_checksums_are_not_a_concern() -> None:
 
 def test_overbooking_needs_an_operator() -> None:
     lot = {"spaces": 100, "inside": 103, "free": -3, "overbooked": 3, "state": "full"}
-    line = first_line(folded(polled(100, lot=lot, warnings=["overbooked by 3"])))
+    line = first_line(folded(polled(100, lot=lot, **warning("overbooked"))))
     assert line.startswith("gary: full, 3 cars more than spaces · needs attention ")
 
 
@@ -116,7 +106,7 @@ def warned(*rows: tuple[str, str, str], **more: Any) -> Model:
 
 
 def test_a_remedy_that_two_warnings_share_is_shown_once_below_them() -> None:
-    model = warned(("barrier_failed", "b", "Plug it in."), ("lane_down", "a", "Plug it in."))
+    model = warned(("lane_down", "a", "Plug it in."), ("barrier_failed", "b", "Plug it in."))
     first, *details = (it.plain.strip() for it in header(model, Ui(), 80, moment(100)))
     assert " CRITICAL " in first
     assert "DEGRADED" not in first

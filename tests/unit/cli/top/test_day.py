@@ -80,7 +80,6 @@ def test_a_terminal_without_unicode_gets_a_curve_of_ascii() -> None:
 def test_a_missing_curve_is_explained() -> None:
     unknown = replace(model([0] * MINUTES, 5), traffic=None)
     assert curve(unknown, 9) == ["loading the history"]
-    assert curve(replace(unknown, has_stream=False), 9) == ["gary has no history"]
 
 
 def counted(*cars: tuple[int, str, int]) -> Traffic:

@@ -13,14 +13,12 @@ import pytest
 from parkingd.cli.top.feed import WATCH_S, Feed
 from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.model import (
-    Compared,
     Counted,
     EventPage,
     Listed,
     Lost,
     Message,
     Model,
-    NoEventStream,
     Polled,
     Replicated,
     after,
@@ -45,11 +43,8 @@ class ScriptedDaemon(StandIn):
     ) -> None:
         self.journal = journal
         self.incarnation = incarnation
-        self.has_stream = True
-        self.stays: list[list[object]] | None = None
-        """The stays to list; None: the daemon cannot list the longest stays."""
-        self.replicas: dict[str, Any] | None = {"items": [{"name": "gary", "state": "current"}]}
-        """The answer of `replicas`; None: the daemon lacks that verb."""
+        self.stays: list[list[object]] = []
+        self.replicas: dict[str, Any] = {"items": [{"name": "gary", "state": "current"}]}
         self.refused: set[str] = set()
         self.silent: set[str] = set()
         self.asked: list[tuple[str, Any]] = []
@@ -83,7 +78,7 @@ class ScriptedDaemon(StandIn):
 
     def asked_for(self, link: bytes, request: Request) -> None:
         self.asked.append((request.verb, request.args))
-        if request.verb == "journal" and self.has_stream:
+        if request.verb == "journal":
             self._watchers.append((link, request))
         elif request.verb not in self.silent:
             self.send(link, self._answer(request))
@@ -101,11 +96,9 @@ class ScriptedDaemon(StandIn):
             "status": ("Status", {"incarnation": self.incarnation, "cluster": "default"}),
             "members": ("MemberList", {"items": [{"name": "gary", "state": "alive"}]}),
             "gates": ("GateList", {"items": [{"gate": 1, "state": "served", "owner": "gary"}]}),
-            "digest": ("Digest", {"items": [{"root": "ab", "nodes": ["gary"]}], "unreachable": []}),
+            "replicas": ("ReplicaList", self.replicas),
         }
-        if self.replicas is not None:
-            bodies["replicas"] = ("ReplicaList", self.replicas)
-        if request.verb == "vehicles" and self.stays is not None:
+        if request.verb == "vehicles":
             assert request.args["longest"] > 0
             return self._reply(request.id, "VehicleList", {"rows": self.stays})
         if request.verb in self.refused or request.verb not in bodies:
@@ -193,30 +186,19 @@ def test_status_and_checksums_are_polled_repeatedly(path: Path) -> None:
         assert [gate.owner for gate in listener.model.gates] == ["gary"]
 
 
-def test_a_daemon_without_the_verb_replicas_is_asked_for_it_once(path: Path) -> None:
-    with scripted(path) as daemon:
-        daemon.replicas = None
-        with listening(path) as listener:
-            until(listener.heard(Compared, 2))
-        assert [verb for verb, _ in daemon.asked].count("replicas") == 1
-
-
 def test_an_event_triggers_a_request_for_the_replicas(path: Path) -> None:
-    with scripted(path) as daemon:
-        assert daemon.replicas is not None
-        with listening(path, interval_s=3_600) as listener:
-            until(listener.heard(Replicated))
-            until(listener.heard(EventPage))
-            delivery = {"replica": "0b", "first": 1, "last": 7, "path": "gap_repair"}
-            daemon.replicas = daemon.replicas | {"deliveries": [delivery]}
-            daemon.add_events(event(1) | {"dot": ["0b", 7]})
+    with scripted(path) as daemon, listening(path, interval_s=3_600) as listener:
+        until(listener.heard(Replicated))
+        until(listener.heard(EventPage))
+        delivery = {"replica": "0b", "first": 1, "last": 7, "path": "gap_repair"}
+        daemon.replicas = daemon.replicas | {"deliveries": [delivery]}
+        daemon.add_events(event(1) | {"dot": ["0b", 7]})
 
-            def paths() -> list[str]:
-                listener.heard(Replicated)()
-                return [listener.model.path_of(each) for each in listener.model.events]
+        def paths() -> list[str]:
+            listener.heard(Replicated)()
+            return [listener.model.path_of(each) for each in listener.model.events]
 
-            until(lambda: paths() == ["gap_repair"])
-            assert "digest" not in [verb for verb, _ in daemon.asked]
+        until(lambda: paths() == ["gap_repair"])
 
 
 def test_a_node_that_is_not_ready_yet_is_shown_without_gates(path: Path) -> None:
@@ -249,17 +231,6 @@ def test_events_are_forwarded_as_they_arrive(path: Path) -> None:
         assert listener.model.last_cars[1].plate == "CAR3"
 
 
-def test_a_daemon_without_a_journal_is_queried_for_it_only_once(path: Path) -> None:
-    with scripted(path) as daemon:
-        daemon.has_stream = False
-        with listening(path) as listener:
-            until(listener.heard(NoEventStream))
-            until(listener.heard(Polled, 5))
-            asked = [verb for verb, _ in daemon.asked].count("journal")
-            assert asked == 2, "one to follow the events, one to count the cars"
-            assert listener.model.no_events_reason == "no verb 'journal'"
-
-
 def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path) -> None:
     with scripted(path) as daemon:
         daemon.stays = [["CAR1", NOON_MS, 1, "gary", 1, 2, False]]
@@ -273,13 +244,6 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
             assert model.traffic.gates == ((1, 2, 0, 2, 0),)
             (stay,) = model.stays
             assert (stay.plate, stay.gate, stay.since.timestamp()) == ("CAR1", 1, NOON_MS / 1_000)
-
-
-def test_an_older_daemon_that_cannot_list_the_longest_stays_is_detected(path: Path) -> None:
-    with scripted(path) as daemon, listening(path) as listener:
-        daemon.add_events(event(1))
-        until(listener.heard(Listed))
-        assert listener.model.lists_stays is False
 
 
 def test_the_feed_reconnects_to_a_restarted_daemon_and_resumes_its_events(path: Path) -> None:
@@ -317,17 +281,10 @@ def test_events_restart_from_the_beginning_after_the_daemon_loses_its_disk(path:
         daemon.stop()
 
 
-def test_an_unobserved_restart_is_detected_and_capabilities_are_probed_again(
-    path: Path,
-) -> None:
+def test_a_restart_between_two_polls_is_detected(path: Path) -> None:
     with scripted(path) as daemon:
-        daemon.has_stream = False
+        daemon.add_events(event(1))
         with listening(path, interval_s=3_600) as listener:
-            until(listener.heard(NoEventStream))
-            daemon.stop()
-            daemon.has_stream = True
-            daemon.add_events(event(1))
-            daemon.start()
             until(lambda: ("journal", follows(1)) in daemon.asked)
             asked = len(daemon.asked)
             daemon.stop()
@@ -340,7 +297,7 @@ def test_an_unobserved_restart_is_detected_and_capabilities_are_probed_again(
 def test_an_unresponsive_daemon_does_not_count_as_disconnected(path: Path) -> None:
     with scripted(path) as daemon, listening(path, timeout_s=0.3) as listener:
         until(listener.heard(Polled))
-        daemon.silent |= {"status", "members", "gates", "digest"}
+        daemon.silent |= {"status", "members", "gates"}
         asked = len(daemon.asked)
         until(lambda: [verb for verb, _ in daemon.asked[asked:]].count("status") >= 2)
         daemon.silent.clear()

@@ -10,12 +10,10 @@ from parkingd.cli.top.model import (
     BUCKET_S,
     BUCKETS,
     EVENTS_MAX,
-    Compared,
     EventPage,
     Lost,
     Message,
     Model,
-    NoEventStream,
     Polled,
     after,
 )
@@ -79,11 +77,6 @@ def test_a_node_without_a_lot_has_none() -> None:
 # --- cars in and out -----------------------------------------------------------------------------
 
 
-def test_without_events_the_flow_is_the_change_in_occupancy() -> None:
-    model = folded(polled(0, 10), polled(1, 13), polled(2, 12), NoEventStream(moment(2), ""))
-    assert model.per_minute(moment(2)) == (3, 1)
-
-
 def test_the_first_poll_does_not_count_as_arrivals() -> None:
     assert folded(polled(0, 50)).per_minute(moment(0)) == (0, 0)
 
@@ -134,12 +127,6 @@ def test_events_are_kept_in_order_and_up_to_a_bound() -> None:
     assert len(model.events) == EVENTS_MAX
     assert model.events[-1].plate == "LAST"
     assert (model.events_before, model.events_missed) == (1, 4)
-
-
-def test_a_daemon_counts_as_having_no_event_stream_until_it_sends_events() -> None:
-    model = folded(NoEventStream(moment(0), "no verb 'watch'"))
-    assert model.has_stream is False
-    assert after(model, event_page(1)).has_stream is True
 
 
 @pytest.mark.parametrize(
@@ -213,7 +200,6 @@ def test_a_document_of_another_version_is_read_leniently() -> None:
     ] * 2
     assert [member.name for member in read(MemberList, odd)] == ["", ""]
     assert read(Status, {"lot": "full"}).lot is None
-    assert folded(Compared(moment(0), {"items": None})).groups == ()
     assert read_event({"time": "yesterday", "gate": "x"}, 9).at_ms == 9
 
 

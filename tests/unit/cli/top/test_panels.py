@@ -21,7 +21,7 @@ from parkingd.cli.top.layout import (
     distribute,
     natural_height,
 )
-from parkingd.cli.top.model import EventPage, Lost, Model, Moment, NoEventStream, after
+from parkingd.cli.top.model import EventPage, Lost, Model, Moment, after
 from parkingd.cli.top.panels import clock
 from parkingd.cli.top.reading import Traffic, read
 from parkingd.cli.top.ui import Panel, Ui
@@ -186,7 +186,7 @@ def test_every_problem_is_shown_as_a_word() -> None:
         read(Member, {"name": "gary", "state": "alive"}),
         read(Member, {"name": "joe", "state": "dead", "last_heard_s": 12.4}),
     )
-    concerns = tuple(of_status(read(Status, {}), members))
+    concerns = tuple(of_status(read(Status, {"verdict": {"state": "waiting", "text": "joe"}})))
     shown = text(replace(quiet(), gates=gates, members=members, status_concerns=concerns))
     for words in ("unowned   nobody", "contested gary, joe", "dead    joe", "12s ago", "DEGRADED"):
         assert words in shown, words
@@ -223,14 +223,6 @@ def test_an_unresponsive_daemon_is_stale_and_its_members_age() -> None:
     assert "STALE 7s" in lines[0]
     assert f"gary is running, but has not responded since {clock(NOW.wall_ms)}" in lines[1]
     assert not any("  now  " in each for each in lines)
-
-
-def test_a_daemon_without_events_is_reported_and_the_other_panels_work() -> None:
-    model = replace(quiet(), events=(), last_cars={})
-    shown = text(after(model, NoEventStream(NOW, "no verb 'watch'")))
-    assert "gary has no event stream" in shown
-    assert "net changes" in shown
-    assert "42/100" in shown
 
 
 def test_a_frame_is_drawn_before_the_first_response() -> None:

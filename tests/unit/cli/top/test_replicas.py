@@ -11,12 +11,11 @@ import pytest
 
 from parkingd.cli.text.render import as_table, as_tsv
 from parkingd.cli.text.replica_words import headline, more
-from parkingd.cli.top.concerns import CHECKSUMS_GRACE_S, Concern
+from parkingd.cli.top.concerns import Concern
 from parkingd.cli.top.demo import NOW, demo_model
 from parkingd.cli.top.layout import Size
-from parkingd.cli.top.model import Compared, Lost, Model, Replicated, after
+from parkingd.cli.top.model import Lost, Model, Replicated, after
 from parkingd.cli.top.reading import read
-from parkingd.cli.top.replicas import replicas
 from parkingd.cli.top.sides import Side, combined
 from parkingd.cli.top.ui import Panel, Ui
 from parkingd.client.answers import ReplicaList, Status
@@ -108,29 +107,6 @@ def test_ten_nodes_with_hundreds_of_old_ids_fit_when_the_panel_is_chosen(size: S
 def test_many_nodes_in_trouble_are_counted() -> None:
     changes = {name: cut_off({TEN[0]: 1}) for name in TEN[1:4]} | {TEN[5]: ROWS[3]}
     assert "3 nodes are dead; parkingd-5 is different" in text(showing(answer(TEN, **changes)))
-
-
-def test_an_older_daemon_gets_groups_of_checksums_and_a_note() -> None:
-    digest = {"node": "gary", "items": [{"root": "ab" * 16, "nodes": ["gary", "harry", "larry"]}]}
-    lines = words(after(demo_model(), Compared(NOW, digest)))
-    assert "3 equal abababab gary, harry, larry" in lines
-    assert "gary is too old to show version vectors" in lines
-
-
-def test_the_groups_of_an_older_daemon_are_cut_to_fit_above_its_note() -> None:
-    items = [{"root": f"{number:08}", "nodes": [f"node{number}"]} for number in range(30)]
-    model = after(demo_model(), Compared(NOW, {"node": "gary", "items": items}))
-    shown = text(model, Size(80, 24), CHOSEN)
-    assert "too old to show version vectors" in shown
-    assert " of 30" in shown
-
-
-def test_the_differing_checksums_of_an_older_daemon_count_as_syncing_at_first() -> None:
-    items = [{"root": "a", "nodes": ["gary"]}, {"root": "b", "nodes": ["joe"]}]
-    model = after(after(Model(), polled(1)), Compared(moment(1), {"node": "gary", "items": items}))
-    for extra_s, summary in enumerate(("syncing", "not all equal")):
-        later = after(model, polled(CHECKSUMS_GRACE_S + extra_s))
-        assert replicas(later, Ui(), 60, moment(0)).summary == summary
 
 
 TRIO = ["gary", "harry", "larry"]

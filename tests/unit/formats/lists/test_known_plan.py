@@ -253,11 +253,6 @@ def test_a_row_with_only_an_end_makes_no_ticket_of_a_block_that_has_just_expired
     ]
 
 
-def test_several_periods_are_sent_in_the_long_form_and_a_single_one_in_the_short_form() -> None:
-    plan = planned("plate,from,until\nA1,,2026-12-31\nA1,2027-02-01,\nA2,,")
-    assert [list(map(len, plan.rows_of(it))) for it in plan.writes] == [[12, 12], [6]]
-
-
 def test_the_order_of_a_plates_rows_does_not_matter() -> None:
     first, second = "A1,2026-09-01,2026-09-30", "A1,2027-01-01,2027-12-31"
     for rows in ((first, second), (second, first)):

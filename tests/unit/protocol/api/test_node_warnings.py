@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import parkingd
-from parkingd.protocol.api.node_warnings import RESERVED_CODES, Severity, WarningKind
+from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from tools.docs.warning_table import placeholders
 
 PACKAGE = Path(parkingd.__file__).parent
@@ -22,16 +22,6 @@ def syntax_nodes() -> list[ast.AST]:
     paths = [path for path in PACKAGE.rglob("*.py") if path.name != "node_warnings.py"]
     sources = [path.read_text(encoding="utf-8") for path in paths]
     return [node for it in sources if "WarningKind" in it for node in ast.walk(ast.parse(it))]
-
-
-PUBLISHED = """
-    admission_mismatch ambiguous_order clock_skew configuration_differs disk_failing engine_full
-    engine_lost few_descriptors gate_held_open gates_contested gates_unowned
-    isolated lot_mismatch lots_merged member_flapping member_outdated name_conflict name_taken
-    new_replica_id no_peer_found no_quorum one_way_link overbooked peer_rejected plate_conflict
-    records_recovered replicas_differ setting_dropped slow_disk snapshot_stalled spaces_reserved
-    storage_failed tombstones_retained unknown_admission_mode unknown_events
-"""
 
 
 def kind_of(node: ast.AST) -> WarningKind | None:
@@ -50,15 +40,6 @@ def raised() -> list[tuple[WarningKind, ast.Call]]:
         if isinstance(call, ast.Call) and isinstance(call.func, ast.Attribute)
         if call.func.attr == "of" and (kind := kind_of(call.func.value))
     ]
-
-
-def test_no_row_uses_a_reserved_code() -> None:
-    assert "long_stays" in RESERVED_CODES
-    assert {kind.code for kind in WarningKind}.isdisjoint(RESERVED_CODES)
-
-
-def test_no_published_code_is_renamed_or_removed() -> None:
-    assert set(PUBLISHED.split()) <= {kind.code for kind in WarningKind}
 
 
 @pytest.mark.slow

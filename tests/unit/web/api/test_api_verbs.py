@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from base64 import b64encode
-from collections.abc import Iterator
 from typing import Any
 
 import pytest
@@ -16,12 +15,10 @@ from parkingd.protocol.api.command_parsing import (
 )
 from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
 from parkingd.protocol.api.outcomes import ErrorCode
-from parkingd.web.api.arguments import FENCE_SCHEMA, parameters_of, wire_arguments
+from parkingd.web.api.arguments import parameters_of, wire_arguments
 from parkingd.web.api.openapi import STATUS_OF_CODE, openapi
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.api.verbs import PATH_VERBS, VERBS
-from tests import ROOT
-from tests.support.schemas import DOCUMENT, flattened
 
 LANE = "lane-token-0123456789"
 
@@ -174,37 +171,3 @@ def test_an_invalid_token_file_is_rejected_without_revealing_a_token(
     assert LANE not in str(caught.value)
     with pytest.raises(ConfigError):
         Tokens(tmp_path / "missing")
-
-
-def without_prose(node: dict[str, object]) -> dict[str, object]:
-    """The object without its description and summary, which may be reworded."""
-    prose = ("description", "summary")
-    return {k: v for k, v in node.items() if not (k in prose and isinstance(v, str))}
-
-
-def missing(old: Any, new: Any, released: dict[str, Any], where: str = "") -> Iterator[str]:
-    """The parts of ``old`` that ``new`` does not have. Lists may have grown."""
-    if isinstance(old, dict) and isinstance(new, dict):
-        old, new = flattened(old, released), flattened(new)
-        if "oneOf" in new:
-            for choice in new["oneOf"]:
-                yield from missing(old, choice, released, where)
-            return
-        for key in old:
-            yield from missing(old[key], new.get(key), released, f"{where}/{key}")
-    elif isinstance(old, list) and isinstance(new, list):
-        for item in old:
-            if all(list(missing(item, other, released)) for other in new):
-                yield f"{where}: {item}"
-    elif old != new:
-        yield f"{where}: {old}"
-
-
-def test_the_openapi_document_still_has_all_that_0_2_0_described() -> None:
-    golden = ROOT / "tests/support/golden/0.2.0/openapi.json"
-    text = golden.read_text(encoding="utf-8")
-    text = text.replace("^[A-Za-z0-9]{1,63}$", FENCE_SCHEMA["prefixItems"][2]["pattern"])  # Wider.
-    released = json.loads(text, object_hook=without_prose)
-    assert list(missing(released, DOCUMENT, released)) == []
-    without_lot = DOCUMENT | {"paths": DOCUMENT["paths"] | {"/v1/lot": {}}}
-    assert list(missing(released, without_lot, released))

@@ -163,7 +163,7 @@ function joined(...parts) {
 }
 
 /**
- * The recorded reason of a denial. Lines of versions before 0.6.0 have no `cause`.
+ * The recorded reason of a denial. A stored line may have no `cause`.
  * @param {JournalEvent} event
  */
 function causeOf({ reason, cause, plate }) {

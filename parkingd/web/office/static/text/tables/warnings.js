@@ -487,10 +487,6 @@ export const WARNINGS = {
     en: "Set-up, Notifications shows why.",
     de: "Den Grund finden Sie unter Einrichtung, Meldungen.",
   },
-  "warning.member_needs_upgrade": {
-    en: "The machine {name} needs an upgrade, and cannot take over a gate until then.",
-    de: "Der Rechner {name} braucht ein Update. Bis dahin kann er keine Schranke übernehmen.",
-  },
   "warning.member_outdated": {
     en: "The machine {name} needs an upgrade, and its cars are missing here until then.",
     de: "Der Rechner {name} braucht ein Update. Bis dahin fehlen hier seine Fahrzeuge.",

@@ -1,1 +1,0 @@
-"""The package of the stand-in relay in 0.3.0."""

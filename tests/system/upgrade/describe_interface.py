@@ -1,0 +1,55 @@
+"""Describes the interface of the version that this interpreter imports; as a script, in JSON."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+
+from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
+from parkingd.cli.grammar.daemon_flags import daemon_parser
+from parkingd.cli.session.ctl_session import exit_status
+from parkingd.client import answers
+from parkingd.config.options import OPTIONS
+from parkingd.protocol.api.event_types import EVENT_TYPES
+from parkingd.protocol.api.node_warnings import KINDS
+from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.web.api.openapi import openapi
+
+
+def describe() -> dict[str, object]:
+    parsers = {f"parkingd-ctl {it}": parser_of(it) for it in COMMANDS}
+    (statuses,) = (it for it in overview_page().sections if it.title == "Exit status")
+    codes = [code for name, code in vars(ErrorCode).items() if name.isupper()]
+    classes = [it for it in vars(answers).values() if dataclasses.is_dataclass(it)]
+    return {
+        "commands": list(COMMANDS),
+        "examples": [it.command for parser in parsers.values() for it in parser.page().examples],
+        "settings": {it.key: [it.flag, it.environment] for it in OPTIONS},
+        "openapi": openapi(),
+        "is_required": {
+            f"{cls.__name__}.{it.name}": it.default is it.default_factory is dataclasses.MISSING
+            for cls in classes
+            for it in dataclasses.fields(cls)
+        },
+        "names": [
+            *(
+                f"{command} {flag}"
+                for command, parser in (parsers | {"parkingd": daemon_parser()}).items()
+                for action in parser._actions
+                for flag in action.option_strings
+            ),
+            *(f"exit status {it.flags}" for it in statuses.entries),
+            *(f"error {code} with status {exit_status(code)}" for code in codes),
+            *(f"event {it}" for it in EVENT_TYPES),
+            *(f"warning {it}" for it in KINDS),
+            *(
+                f"field {cls.__name__}.{it.name}: {it.type}"
+                for cls in classes
+                for it in dataclasses.fields(cls)
+            ),
+        ],
+    }
+
+
+if __name__ == "__main__":
+    print(json.dumps(describe()))
