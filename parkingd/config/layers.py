@@ -8,26 +8,22 @@ from __future__ import annotations
 import os
 import re
 import stat
-import tomllib
+from collections import defaultdict
 from collections.abc import Mapping
 from typing import Final
 
-from parkingd.config.lines import key_lines
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, OPTIONS, OTHER_VARIABLES, suggestion
 from parkingd.config.values import quoted
-from parkingd.errors import ConfigError
+from parkingd.errors import ConfigError, UsageError
+from parkingd.formats.toml_reader import read_toml
 from parkingd.peers.secrets.keys import others_bits
 from parkingd.system.text_files import decoded
 
 FILE_BYTES_MAX: Final = 64 * 1024
 """Twice the size of the longest list of peers, with comments."""
 
-KEY_PARTS_MAX: Final = 64
-"""tomllib needs time and memory quadratic in the parts of a dotted key, as in ``a.b.c = 1``. Every
-option's key has one part, but a DNS name inside a string has up to 34."""
-
-_KEY_PART: Final = r"""(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+"""
-_LONG_KEY: Final = re.compile(rf"(?<![\w-]){_KEY_PART}(?:\.[ \t]*+{_KEY_PART}){{{KEY_PARTS_MAX}}}")
+_FIRST_KEY: Final = re.compile(r"""[ \t\[]*+["']?([\w-]++)["']?[ \t]*+[=.\]]""")
+"""The key with which a line or a table's header begins."""
 
 _ERROR_LINE: Final = re.compile(r"at line (\d+)")
 _SMART_QUOTES: Final = frozenset("\u201c\u201d\u201e\u00ab\u00bb\u2018\u2019\u201a")
@@ -64,15 +60,14 @@ def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[
 def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object], dict[str, str]]:
     """The settings of the TOML file, and the location of each. Rejects unknown keys."""
     text = _text(path, _read(path, environ.get("HOME")))
-    if _LONG_KEY.search(text):
-        raise ConfigError(f"file {path} has a key of more than {KEY_PARTS_MAX} parts", "correct it")
     try:
-        layer: dict[str, object] = tomllib.loads(text)
-    except (tomllib.TOMLDecodeError, RecursionError) as error:
+        layer = read_toml(text)
+    except UsageError as error:
         raise ConfigError(f"file {path} is not TOML: {error}", _correction(text, error)) from error
-    lines = key_lines(text)
+    lines = _key_lines(text)
     places = {
-        key: f"file {path}, line {lines[key]}" if key in lines else f"file {path}" for key in layer
+        key: f"file {path}, line {lines[key][0]}" if len(lines[key]) == 1 else f"file {path}"
+        for key in layer
     }
     for key, value in layer.items():
         if key not in BY_KEY and key not in (CAMERAS, BARRIERS):
@@ -89,6 +84,16 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
     for section in (CAMERAS, BARRIERS):
         _refuse_settings_in_tables(path, section, layer.get(section))
     return layer, places
+
+
+def _key_lines(text: str) -> defaultdict[str, list[int]]:
+    """The numbers of the lines that begin with each key, because tomllib reports none. A line of a
+    table or of a string counts too, so only a key with a single line has a certain place."""
+    lines = defaultdict(list)
+    for number, line in enumerate(text.split("\n"), 1):
+        if found := _FIRST_KEY.match(line):
+            lines[found[1]].append(number)
+    return lines
 
 
 def _refuse_settings_in_tables(path: str, section: str, tables: object) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 import ssl
-import tomllib
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, Final, TypeAlias
@@ -26,6 +25,7 @@ from parkingd.devices.command_checks import check_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
 from parkingd.formats.cameras.tables import read_replicated_camera
+from parkingd.formats.toml_reader import read_toml
 from parkingd.protocol.api.commands import DeviceTables
 
 PASSWORD_LENGTH_MAX: Final = 2_048
@@ -82,11 +82,10 @@ def _tables(text: str) -> Iterator[tuple[str, Any]]:
         hint = "to remove all devices, apply a file that has only a comment"
         raise UsageError("the file is empty: nothing was changed", hint)
     try:
-        document = tomllib.loads(text.removeprefix("\ufeff"))
-    except (ValueError, RecursionError) as error:
-        reason = str(error)[-200:] if isinstance(error, ValueError) else "it is nested too deeply"
+        document = read_toml(text.removeprefix("\ufeff"))
+    except UsageError as error:
         hint = "put texts in straight quotes, and each { ... } on one line"
-        raise UsageError(f"the file is not valid TOML: {reason}", hint) from None
+        raise UsageError(f"the file is not valid TOML: {error}", hint) from None
     for section, content in document.items():
         if section not in (GATES, SIGNS, CAMERAS):
             yield section, content

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import tomllib
 from pathlib import Path
 
 from parkingd.cli.commands.device_trust import offered_certificates, pinned_line, with_ca_files
@@ -12,6 +11,7 @@ from parkingd.client.control.client import Trouble
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.lists.source_file import read_text
+from parkingd.formats.toml_reader import read_toml
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
 
 
@@ -98,7 +98,7 @@ def _propose_fingerprint(session: Session, rows: list[Document]) -> None:
     if isinstance(export, Trouble):
         return
     gate = str(int(session.args.subject))
-    barrier = tomllib.loads(export["file"]).get("gates", {}).get(gate, {}).get("barrier", {})
+    barrier = read_toml(export["file"]).get("gates", {}).get(gate, {}).get("barrier", {})
     if barrier.keys() & {"host", "url"}:
         session.out.flush()
         what = f"if this certificate is your relay's, write this line in [gates.{gate}]"

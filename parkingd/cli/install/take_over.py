@@ -6,7 +6,6 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-import tomllib
 from pathlib import Path
 
 from parkingd.cli.install.machine import DATA, USER, run
@@ -14,6 +13,7 @@ from parkingd.client import CarPark
 from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.config.toml_text import toml_value
+from parkingd.formats.toml_reader import read_toml
 from parkingd.peers.secrets.sealing import KEYS_FILE
 from parkingd.storage.damage.replica_ids import continue_in_copy
 from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
@@ -52,7 +52,7 @@ def adopt_cameras(park: CarPark, config: Config) -> dict[str, object]:
     """Replicate the cameras of the node's own file. Returns those that must stay there, because the
     car park has another camera of that name. Raises `parkingd.Error`."""
     file = park.export_devices().file
-    replicated = tomllib.loads(file).get(CAMERAS, {})
+    replicated = read_toml(file).get(CAMERAS, {})
     new = [camera for camera in config.cameras if camera.name not in replicated]
     for camera in new:
         file += f"\n[{CAMERAS}.{toml_value(camera.name)}]\n"

@@ -3,15 +3,11 @@
 from __future__ import annotations
 
 import json
-import tomllib
 from pathlib import Path
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from parkingd.config import Config, load_config
-from parkingd.config.lines import key_lines
 from parkingd.config.options import OPTIONS
 from parkingd.core.lot.registers import Thresholds
 from parkingd.errors import ConfigError
@@ -227,14 +223,9 @@ def test_an_invalid_file_gives_an_error_with_the_problem_and_the_path(
         ("gates = 4\r\n\r\nspaces = 0\r\n", 3),
         ('"spaces" = 0', 1),
         ("\n'spaces' = 0", 2),
-        ('\n\n"\\u0073paces" = 0', 3),
         ("peers = [\n  'a:1', # spaces = 7 ]\n  'b:2',\n]\n  spaces=0", 5),
-        ('data_dir = """\nspaces = 7\n[spaces]\n"""\nspaces = 0', 5),
-        ("data_dir = '''a\n''b\nspaces = 7''''\nspaces = 0", 4),
-        ('data_dir = """a\\"""\nspaces = 7"""""\nspaces = 0', 3),
         ('data_dir = "[{ \\" #"\nspaces = 0', 2),
         ("spaces = [\n]", 1),
-        ("\n[spaces]\nspaces = 1", 2),
         ("\n\n[[spaces]]\n", 3),
         ("\nspaces.of.spaces = 1", 2),
         ("[spaces . gates]\ngates = 1", 1),
@@ -245,33 +236,17 @@ def test_an_invalid_value_is_reported_with_its_line_number(toml, text: str, line
     assert f"(from file {path}, line {line}) is" in config_error(config_file=path)
 
 
-def test_a_key_inside_a_table_is_not_mistaken_for_a_top_level_key():
-    text = "[a]\nspaces = 1\n[a.spaces]\nb = {spaces = 2}\n[[c]]\n'spaces' = 3\n"
-    assert key_lines(text) == {"a": 1, "c": 5}
-
-
-VALUES = (
-    "0",
-    "1979-05-27T07:32:00Z",
-    '"# [ { \\" "',
-    "'[\\'",
-    "[1, # ]\n  '''[\n''',\n]",
-    "{spaces = 2, a.b = '}'}",
-    '"""\nspaces = 1\n\\""" "" [spaces]"""""',
-    "'''\n[spaces]\n\\'''",
+@pytest.mark.parametrize(
+    "text",
+    [
+        '\n\n"\\u0073paces" = 0',
+        'data_dir = """\nspaces = 7\n"""\nspaces = 0',
+        "peers = [\n  'spaces.a:1',\n]\nspaces = 0",
+    ],
 )
-
-
-@given(st.lists(st.sampled_from(VALUES)), st.lists(st.sampled_from(VALUES)))
-def test_key_lines_are_found_after_values_of_any_syntax(values: list[str], inner: list[str]):
-    text, lines = "", {}
-    for number, value in enumerate(values):
-        lines[f"key{number}"] = text.count("\n") + 1
-        text += f"key{number} = {value} # spaces = 1\n"
-    lines["table"] = text.count("\n") + 1
-    text += "[table]\n" + "".join(f"key{n} = {value}\n" for n, value in enumerate(inner))
-    assert tomllib.loads(text).keys() == lines.keys()
-    assert key_lines(text) == lines
+def test_a_line_number_that_is_uncertain_is_left_out(toml, text: str):
+    path = toml(text)
+    assert f"(from file {path}) is" in config_error(config_file=path)
 
 
 def test_clear_thresholds_default_to_the_usual_hysteresis(toml):
@@ -324,19 +299,6 @@ def test_a_file_in_a_legacy_code_page_is_rejected_with_the_line_number(tmp_path:
     path = tmp_path / "parkingd.toml"
     path.write_bytes("spaces = 7\n# fünf\n".encode("cp1252"))
     assert "line 2 is not UTF-8 text" in config_error(config_file=str(path))
-
-
-@pytest.mark.parametrize("part", ["a", "'a'", '"a"', "a \t"])
-def test_a_key_of_thousands_of_parts_never_reaches_the_toml_parser(
-    toml, part: str, monkeypatch: pytest.MonkeyPatch
-):
-    long_key = ".".join([part] * (60_000 // (len(part) + 1)))
-    with monkeypatch.context() as patch:
-        patch.setattr("tomllib.loads", lambda _: pytest.fail("the parser takes quadratic time"))
-        for text in (f"{long_key} = 1", f"[{long_key}]", f"a = {{ {long_key} = 1 }}"):
-            assert "a key of more than 64 parts" in config_error(config_file=toml(text))
-    plain = "# " + "a" * 60_000
-    load(config_file=toml(plain))
 
 
 def test_a_cookie_in_a_world_readable_file_causes_a_warning(toml):
