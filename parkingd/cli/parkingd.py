@@ -35,7 +35,7 @@ from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.config import Config, load_config
 from parkingd.config.layers import environment_layer
 from parkingd.config.options import BARRIERS, CAMERAS, DEFAULT, FILE_VARIABLE, OPTIONS
-from parkingd.config.toml_text import toml_value
+from parkingd.core.toml_text import toml_value
 from parkingd.daemon.preflight import check_config
 from parkingd.errors import LocalError, UsageError
 from parkingd.peers.secrets.masking import MASK, masked

@@ -12,7 +12,6 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 
-from parkingd.carpark.device_status.export import toml_value
 from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.chunked_registers import LENGTH_MAX
@@ -33,6 +32,7 @@ from parkingd.core.lot.relay_secrets import HIDDEN, may_be_secret
 from parkingd.core.lot.table_keys import Table
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
+from parkingd.core.toml_text import toml_value
 from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.outcomes import DeviceChange, DeviceChangeList, ErrorCode, Failure

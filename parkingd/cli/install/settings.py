@@ -29,7 +29,7 @@ from parkingd.config import Config, load_config
 from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, DEFAULT, NO_BACKUPS, OPTIONS
-from parkingd.config.toml_text import toml_value
+from parkingd.core.toml_text import toml_value
 from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.errors import ConfigError, UsageError

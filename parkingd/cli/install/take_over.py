@@ -12,7 +12,7 @@ from parkingd.cli.install.machine import DATA, USER, run
 from parkingd.client import CarPark
 from parkingd.config import Config
 from parkingd.config.options import CAMERAS
-from parkingd.config.toml_text import toml_value
+from parkingd.core.toml_text import toml_value
 from parkingd.formats.toml_reader import read_toml
 from parkingd.peers.secrets.sealing import KEYS_FILE
 from parkingd.storage.damage.replica_ids import continue_in_copy
