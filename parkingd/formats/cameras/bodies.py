@@ -38,22 +38,12 @@ _LONG_VALUE: Final = re.compile(b"(?<!%b)%b{%d,}" % (_PLAIN, _PLAIN, VALUE_BYTES
 
 _BINARY: Final = re.compile(rb"[\x00-\x08]")
 _BOUNDARY: Final = re.compile(r'boundary *= *(?:"([^"]{1,70})"|"?([^";,]{1,70}))', re.IGNORECASE)
-_CHARSET: Final = re.compile(
-    r'; *charset="?(iso-8859-(?:[1-9]|15)|windows-125[0-8]|gbk|gb2312|gb18030)\b', re.IGNORECASE
-)
 _HEAD_END: Final = re.compile(rb"\n\r?\n")
 _NAME: Final = re.compile(rb'[; ]name="?([^";\r\n]*)"?', re.IGNORECASE)
 _PICTURE: Final = re.compile(rb"^content-type: *(image|video)/", re.IGNORECASE | re.MULTILINE)
 
 Text = bytes | dict[bytes, bytes]
 """A JSON or XML document, or form fields."""
-
-
-def charset(content_type: str) -> str:
-    """The character set for a body that is not valid UTF-8. It is the declared one if that is
-    common, and otherwise UTF-8."""
-    declared = _CHARSET.search(content_type)
-    return declared[1] if declared else "utf-8"
 
 
 class BodyReducer:

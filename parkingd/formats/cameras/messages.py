@@ -8,12 +8,12 @@ whose name begins with ``@``. A JSON array is several messages.
 from __future__ import annotations
 
 import json
-from functools import partial
 from typing import Any, Final
 from xml.parsers import expat
 
 from parkingd.errors import UsageError
-from parkingd.formats.cameras.bodies import Text, charset
+from parkingd.formats.cameras.bodies import Text
+from parkingd.formats.charsets import charset
 
 Message = dict[str, Any]
 
@@ -25,18 +25,16 @@ ELEMENT_TEXT: Final = "#text"
 
 
 def read_messages(content_type: str, text: Text) -> list[Message]:
-    """The messages in this text. Raises UsageError if it cannot be parsed."""
-    decoded = partial(_decoded, charset(content_type))
-    if isinstance(text, dict):
-        return [{decoded(name): decoded(value) for name, value in text.items()}]
-    return [_xml(text)] if text.startswith(b"<") else _json(decoded(text))
+    """The messages in this text. Raises UsageError if it cannot be parsed.
 
-
-def _decoded(fallback: str, data: bytes) -> str:
-    try:
-        return data.decode()
-    except UnicodeDecodeError:
-        return data.decode(fallback, "replace")
+    XML declares its own encoding. In other text, an invalid byte becomes U+FFFD, so that it spoils
+    only its own field."""
+    if isinstance(text, bytes) and text.startswith(b"<"):
+        return [_xml(text)]
+    codec = charset(content_type)
+    if isinstance(text, bytes):
+        return _json(text.decode(codec, "replace"))
+    return [{key.decode(codec, "replace"): it.decode(codec, "replace") for key, it in text.items()}]
 
 
 def _json(text: str) -> list[Message]:

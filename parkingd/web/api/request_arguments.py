@@ -8,7 +8,7 @@ from typing import Any, Final
 from urllib.parse import parse_qsl
 
 from parkingd.errors import UsageError
-from parkingd.formats.cameras.bodies import charset
+from parkingd.formats.charsets import charset
 from parkingd.protocol.api.commands import Verb
 from parkingd.web.api.arguments import parameters_of, wire_arguments
 from parkingd.web.api.openapi import KEY_PATTERN
@@ -33,13 +33,9 @@ def json_body(request: Request) -> dict[str, Any]:
     """The JSON object of a POST. Raises UsageError."""
     if request.query:
         raise UsageError("a POST must not have a query string", "send a JSON object as the body")
+    codec = charset(request.headers.get("content-type", ""))
     try:
-        try:
-            found = json.loads(request.body)
-        except UnicodeDecodeError:
-            found = json.loads(
-                request.body.decode(charset(request.headers.get("content-type", "")))
-            )
+        found = json.loads(request.body.decode(codec).removeprefix("\ufeff"))
     except (ValueError, RecursionError):
         found = None
     if not isinstance(found, dict):

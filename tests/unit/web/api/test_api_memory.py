@@ -90,7 +90,7 @@ def test_a_message_of_very_many_small_values_is_refused(
         parsed(kind, start + unit * TEXT_BYTES_MAX)
 
 
-@pytest.mark.parametrize("body", [b"plate=M%DC1", b"plate=M%C3%9C1", b'{"plate": "M\xdc1"}'])
+@pytest.mark.parametrize("body", [b"plate=M%DC1", b'{"plate": "M\xdc1"}'])
 def test_the_declared_charset_applies_to_text_that_is_not_utf_8(body: bytes) -> None:
     assert parsed("text/plain; charset=ISO-8859-1", body) == [{"plate": "MÜ1"}]
 
