@@ -46,6 +46,7 @@ from parkingd.protocol.wire.messages import Address
 from parkingd.storage.disk.data_dir import DATABASE_FILE, stored_identity
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons
+from parkingd.system.text_files import decoded
 
 DEFAULT_PORTS: Final = {"api": "0.0.0.0:9745", "office": "0.0.0.0:9746", "ops": "9744"}
 BACKUPS: Final = Path("/var/backups/parkingd")
@@ -127,9 +128,7 @@ class Settings:
         )
         if CONFIG.exists() and gains_only_backups:
             line = f"backup_dir = {toml_value(DEFAULT_BACKUPS)}\n"
-            files.append(
-                PathState(CONFIG, (line + CONFIG.read_text("utf-8-sig")).encode(), PRIVATE)
-            )
+            files.append(PathState(CONFIG, (line + decoded(CONFIG.read_bytes())).encode(), PRIVATE))
         elif is_changed or not CONFIG.exists():
             files.append(self.file({}))
         return files

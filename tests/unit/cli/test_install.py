@@ -295,3 +295,14 @@ def test_the_first_link_also_works_before_a_node_holds_the_shared_address(
     shown = capsys.readouterr().out
     assert "office   https://10.0.5.77:9746/\n" in shown
     assert ("https://10.0.5.1:9746/#link=x" in shown) != is_held
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_a_file_that_only_gains_backups_keeps_its_text_in_any_encoding(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, encoding: str
+) -> None:
+    (tmp_path / "parkingd.toml").write_text("# Tür\n", encoding)
+    monkeypatch.setattr(settings, "CONFIG", tmp_path / "parkingd.toml")
+    planned = MagicMock(_old={}, values={"backup_dir": settings.DEFAULT_BACKUPS})
+    text = f'backup_dir = "{settings.DEFAULT_BACKUPS}"\n# Tür\n'
+    assert settings.Settings.files(planned)[-1].content == text.encode()
