@@ -30,20 +30,14 @@ from random import Random
 from string import ascii_uppercase, digits
 from typing import Any, Final, NamedTuple, TypeAlias
 
-from parkingd.testing import (
-    DAYS,
-    NAMES,
-    Hour,
-    LaneComputers,
-    LocalCluster,
-    Movement,
-    Step,
-    Unexpected,
-    flags_of,
-    recorded_hours,
-    run_script,
-)
+from lane_computers import LaneComputers
 
+from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
+from parkingd.cli.demo.days import DATA, DAYS
+from parkingd.cli.demo.nodes import NAMES, flags_of
+from parkingd.testing import LocalCluster, Unexpected, run_script
+
+HOURS: Final = 24
 VICTIM: Final = "gary"
 KILLED_AT: Final = 12
 BACK_AT: Final = 15
@@ -68,6 +62,39 @@ TABLE_HEAD: Final = "  UTC  operator   ours  difference  lot"
 
 Output: TypeAlias = Callable[[str], None]
 """Receives each line of the output as soon as it is known."""
+
+
+class Hour(NamedTuple):
+    """The steps of one hour. Hour 0 holds the cars that were inside when the day began."""
+
+    end: int
+    """The hour of the day at which this hour ends: 0 to 24, UTC."""
+    steps: tuple[Step, ...]
+    operator: int
+    """The last occupancy that the operator reported by the end of this hour."""
+
+
+def hours_of(steps: Sequence[Step]) -> list[Hour]:
+    """Group the steps into hour 0 and the 24 hours of the day. A reading that is only seconds after
+    a full hour counts for the hour before."""
+    by_end: dict[int, list[Step]] = {}
+    for step in steps:
+        at = step.reading.at
+        minute = at.hour * 60 + round(at.minute + at.second / 60)
+        by_end.setdefault(math.ceil(minute / 60), []).append(step)
+    hours: list[Hour] = []
+    operator = 0
+    for end in range(HOURS + 1):
+        inside = tuple(by_end.get(end, ()))
+        operator = inside[-1].reading.occupied if inside else operator
+        hours.append(Hour(end, inside, operator))
+    return hours
+
+
+def recorded_hours(day: str, seed: int) -> list[Hour]:
+    """The hours of one of `DAYS`. The seed chooses the plates and which car leaves when."""
+    park = DAYS[day]
+    return hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed)))
 
 
 class HourRow(NamedTuple):

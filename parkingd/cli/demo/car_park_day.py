@@ -9,7 +9,6 @@ replay is identical. The module is pure, except that it reads the one file.
 from __future__ import annotations
 
 import csv
-import math
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -17,11 +16,8 @@ from random import Random
 from string import ascii_uppercase
 from typing import Final, NamedTuple
 
-from parkingd.cli.demo.days import DATA, DAYS
-
 GATES: Final = 4
 LANE_COMPUTERS: Final = 3
-HOURS: Final = 24
 
 STAY_MIN: Final = timedelta(minutes=15)
 """The minimum stay, unless no car inside has stayed that long."""
@@ -66,16 +62,6 @@ class Step(NamedTuple):
     movements: tuple[Movement, ...]
 
 
-class Hour(NamedTuple):
-    """The steps of one hour. Hour 0 holds the cars that were inside when the day began."""
-
-    end: int
-    """The hour of the day at which this hour ends: 0 to 24, UTC."""
-    steps: tuple[Step, ...]
-    operator: int
-    """The last occupancy that the operator reported by the end of this hour."""
-
-
 def read_day(path: Path, spaces: int) -> list[Reading]:
     """The readings of a file, in order of time. Raises ValueError for an invalid row."""
     with path.open(newline="", encoding="utf-8") as file:
@@ -96,29 +82,6 @@ def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iter
         occupied = reading.occupied
         move = traffic.enter if change > 0 else traffic.leave
         yield Step(reading, tuple(move(reading.at) for _ in range(abs(change))))
-
-
-def hours_of(steps: Sequence[Step]) -> list[Hour]:
-    """Group the steps into hour 0 and the 24 hours of the day. A reading that is only seconds after
-    a full hour counts for the hour before."""
-    by_end: dict[int, list[Step]] = {}
-    for step in steps:
-        at = step.reading.at
-        minute = at.hour * 60 + round(at.minute + at.second / 60)
-        by_end.setdefault(math.ceil(minute / 60), []).append(step)
-    hours: list[Hour] = []
-    operator = 0
-    for end in range(HOURS + 1):
-        inside = tuple(by_end.get(end, ()))
-        operator = inside[-1].reading.occupied if inside else operator
-        hours.append(Hour(end, inside, operator))
-    return hours
-
-
-def recorded_hours(day: str, seed: int) -> list[Hour]:
-    """The hours of one of `DAYS`. The seed chooses the plates and which car leaves when."""
-    park = DAYS[day]
-    return hours_of(list(steps_of(read_day(DATA / park.file, park.spaces), seed)))
 
 
 def plates(rng: Random) -> Iterator[str]:

@@ -15,9 +15,9 @@ from functools import partial
 from math import ceil
 from typing import Final, NamedTuple
 
-from parkingd.cli.demo.lane_computers import NAMES
 from parkingd.cli.demo.lanes import RESTART_S, Lanes
 from parkingd.cli.demo.local_cluster import Unexpected
+from parkingd.cli.demo.nodes import NAMES
 from parkingd.cli.top.ink import Line, Part, line
 
 NEXT_KEY: Final = "n"

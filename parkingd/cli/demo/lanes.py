@@ -17,8 +17,8 @@ from random import Random
 from typing import Any, Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
-from parkingd.cli.demo.lane_computers import NAMES, REQUEST_S_MAX, LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.cli.demo.nodes import NAMES, REQUEST_S_MAX, Nodes
 from parkingd.cli.demo.ports import free_port
 from parkingd.cli.top.ink import Glyphs, Line, Part, line
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
@@ -67,7 +67,7 @@ def misread(plate: str, rng: Random) -> str:
     return plate[:place] + wrong + plate[place + 1 :]
 
 
-class Lanes(LaneComputers):
+class Lanes(Nodes):
     """The three daemons with their cameras and barriers."""
 
     def __init__(self, cluster: LocalCluster) -> None:

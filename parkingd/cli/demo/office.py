@@ -15,9 +15,9 @@ from contextlib import suppress
 from typing import Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
-from parkingd.cli.demo.lane_computers import NAMES
 from parkingd.cli.demo.lanes import HOST, Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.cli.demo.nodes import NAMES
 from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
 from parkingd.core.cars.tickets import Ticket

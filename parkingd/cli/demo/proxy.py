@@ -20,8 +20,8 @@ from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
 from typing import Final
 
-from parkingd.cli.demo.lane_computers import REQUEST_S_MAX
 from parkingd.cli.demo.lanes import HOST
+from parkingd.cli.demo.nodes import REQUEST_S_MAX
 from parkingd.web.office.browser_rules import PAGE_HEADER
 
 SECRET_BYTES: Final = 8

@@ -25,9 +25,9 @@ from typing import Final, NamedTuple
 from parkingd.cli.demo.car_park_day import GATES, Movement, Step, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.faults import Faults
-from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, PastMovement, flags_of
 from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster, run_script
+from parkingd.cli.demo.nodes import NAMES, PastMovement, flags_of
 from parkingd.cli.demo.office import DemoOffice
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.top.app import Footer, glyphs_of, run_live
@@ -122,7 +122,7 @@ class Show:
 
     def __init__(
         self,
-        nodes: LaneComputers,
+        nodes: Lanes,
         dashboard: Dashboard,
         kill_every_s: float,
         may_kill: Callable[[], bool] = lambda: True,

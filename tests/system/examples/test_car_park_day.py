@@ -8,7 +8,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from replay_day import TABLE_HEAD, hour_row, table_line
+from replay_day import TABLE_HEAD, hour_row, hours_of, table_line
 
 from parkingd.cli.demo.car_park_day import (
     AWAY_MIN,
@@ -16,7 +16,6 @@ from parkingd.cli.demo.car_park_day import (
     LANE_COMPUTERS,
     STAY_MIN,
     Reading,
-    hours_of,
     plates,
     read_day,
     steps_of,

@@ -23,9 +23,9 @@ import pytest
 from parkingd.cli.ctl import main
 from parkingd.cli.demo.car_park_day import GATES, Movement, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
-from parkingd.cli.demo.lane_computers import NAMES, LaneComputers, flags_of
 from parkingd.cli.demo.lanes import Lanes
 from parkingd.cli.demo.local_cluster import LocalCluster
+from parkingd.cli.demo.nodes import NAMES, flags_of
 from parkingd.cli.demo.office import DRIVER, DemoOffice
 from parkingd.cli.demo.show import (
     BEGINS_AT_S,
@@ -267,7 +267,7 @@ def test_a_terminal_without_cursor_movement_gets_plain_text(
         assert Dashboard(LocalCluster()).is_shown == is_shown
 
 
-class FakeNodes(LaneComputers):
+class FakeNodes(Lanes):
     """Admits cars while spaces are free, and records which nodes are killed."""
 
     def __init__(self, spaces: int) -> None:

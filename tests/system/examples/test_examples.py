@@ -12,11 +12,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from replay_day import Replay
+from lane_computers import LaneComputers
+from replay_day import Replay, recorded_hours
 from three_terminals import Terminal
 
-from parkingd.cli.demo.car_park_day import recorded_hours
-from parkingd.cli.demo.lane_computers import LaneComputers
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S
@@ -253,7 +252,7 @@ def test_a_node_with_a_missing_or_extra_car_is_detected(harrys: list[str], compl
 
 
 def test_replicas_that_stay_different_are_detected(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("parkingd.cli.demo.lane_computers.AGREE_S_MAX", 0.0)
+    monkeypatch.setattr("parkingd.cli.demo.nodes.AGREE_S_MAX", 0.0)
     nodes = FakeNodes({"larry": [], "gary": [], "harry": []}, inside=0)
     with pytest.raises(Unexpected, match="the replicas are not identical"):
         nodes.root()

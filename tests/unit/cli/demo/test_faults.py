@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from parkingd.cli.demo.faults import Faults
-from parkingd.cli.demo.lane_computers import NAMES
+from parkingd.cli.demo.nodes import NAMES
 
 
 class FakeLanes:
