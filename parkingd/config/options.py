@@ -40,8 +40,7 @@ _START: Final = "Getting started"
 _WEB: Final = "Web ports (on loopback unless ADDR is given; IPv6 in brackets)"
 _NETWORK: Final = "Network between nodes"
 _STRONG: Final = "The mode strong, with etcd"
-SUPERSEDED: Final = "Superseded settings"
-"""The group of the settings that keep working, but that the help omits."""
+_THRESHOLDS: Final = "Thresholds of a new car park (later: parkingd-ctl set)"
 
 OPTIONS: Final = (
     Option("name", "--name", "PARKINGD_NAME", "NAME", _START,
@@ -65,17 +64,18 @@ OPTIONS: Final = (
            "PEM file with the certificate for HTTPS.", "none, so --api uses plain HTTP"),
     Option("api_cert_key", "--api-cert-key", "PARKINGD_API_CERT_KEY", "FILE", _WEB,
            "PEM file with its unencrypted private key.", "in the certificate file"),
-    Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", SUPERSEDED,
-           "File with tokens for this node alone. Each line has a role (read, lane, attendant or "
-           "operator), a token and an optional name.", "none"),
+    Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", _WEB,
+           "File with tokens for this node alone, beside those that all nodes share. Each "
+           "line has a role (read, lane, attendant or operator), a token and an optional name.",
+           "none"),
     Option("cluster", "--cluster", "PARKINGD_CLUSTER", "NAME", "Membership",
            "Name of the car park. Nodes of other car parks are ignored.", DEFAULT_CLUSTER),
-    Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", SUPERSEDED,
-           "Secret that all nodes share. Other users can read a command line, so prefer "
-           "--cookie-file.", "the cookie file"),
     Option("cookie_file", "--cookie-file", "PARKINGD_COOKIE_FILE", "FILE", "Membership",
            "File that holds the cookie, the secret that all nodes share.",
            "~/.parkingd.cookie, created if missing"),
+    Option("cookie", "--cookie", "PARKINGD_COOKIE", "TEXT", "Membership",
+           "The cookie itself, as from a secret store. Other users can read a command line, so "
+           "prefer the variable or --cookie-file.", "the cookie file"),
     Option("host", "--host", "PARKINGD_HOST", "ADDR", _NETWORK,
            "IP address to listen on and to advertise.",
            "listen on all interfaces, advertise the routable addresses"),
@@ -120,16 +120,16 @@ OPTIONS: Final = (
            f"Minimum level: {', '.join(LOG_LEVELS[:-1])} or {LOG_LEVELS[-1]}.", DEFAULT_LOG_LEVEL),
     Option("log_format", "--log-format", "PARKINGD_LOG_FORMAT", "FORMAT", "Service log",
            f"Either {' or '.join(LOG_FORMATS)}.", "text on a terminal, else json"),
-    Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT", SUPERSEDED,
+    Option("almost_full", "--almost-full", "PARKINGD_ALMOST_FULL", "PERCENT", _THRESHOLDS,
            "Occupancy that a new car park shows as almost full.",
            str(DEFAULT_THRESHOLDS.almost_full)),
     Option("almost_full_clear", "--almost-full-clear", "PARKINGD_ALMOST_FULL_CLEAR", "PERCENT",
-           SUPERSEDED,
+           _THRESHOLDS,
            "Occupancy below which that state ends.", "2 less than almost full"),
-    Option("full", "--full", "PARKINGD_FULL", "PERCENT", SUPERSEDED,
+    Option("full", "--full", "PARKINGD_FULL", "PERCENT", _THRESHOLDS,
            "Occupancy that a new car park shows as full. Cars are admitted while a space is free.",
            str(DEFAULT_THRESHOLDS.full)),
-    Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT", SUPERSEDED,
+    Option("full_clear", "--full-clear", "PARKINGD_FULL_CLEAR", "PERCENT", _THRESHOLDS,
            "Occupancy below which that state ends.", "the same as full"),
     Option("admission", "--admission", "PARKINGD_ADMISSION", "MODE", _STRONG,
            "How a new car park admits cars. 'local': each node decides. 'strong': an etcd quorum "

@@ -12,7 +12,7 @@ from parkingd.cli.grammar.commands import COMMANDS, GROUPS, overview_page, parse
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS, PROGRAM
 from parkingd.cli.install.command import PARSERS
 from parkingd.cli.text.flag_parser import Entry, HelpPage, Table
-from parkingd.config.options import OPTIONS, SUPERSEDED
+from parkingd.config.options import OPTIONS
 
 WIDTH = 120
 
@@ -97,8 +97,7 @@ def _list(entries: Iterable[Entry]) -> str:
 def configuration() -> str:
     """Every setting of `parkingd`, with its key, flag and default."""
     lines: list[str] = []
-    superseded_last = sorted(OPTIONS, key=lambda option: option.group == SUPERSEDED)
-    for group, options in groupby(superseded_last, lambda option: option.group):
+    for group, options in groupby(OPTIONS, lambda option: option.group):
         lines += ["", f"### {group}", ""]
         for option in options:
             assert option.environment == f"PARKINGD_{option.key.upper()}", "the page says so"

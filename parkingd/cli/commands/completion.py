@@ -33,6 +33,7 @@ _LIST_NODES: Final = f"{PROGRAM} completion {NODES} 2>/dev/null"
 
 _BY_METAVAR: Final = {
     "FILE": shtab.FILE,
+    "NAME|FILE": shtab.FILE,
     "PLATE|FILE": shtab.FILE,
     "DIR": shtab.DIRECTORY,
     # Without the backslash, zsh runs the command dozens of times while it loads the script.

@@ -16,18 +16,22 @@ _ACTIONS: Final = {
     "access": {"confirm": ""},
 }
 """The words that follow each action."""
-_SUPERSEDED: Final = "adopt"
-"""The help omits this action."""
 
 
 def _action(command: str, about: str) -> AddArguments:
-    listed = (action for action in _ACTIONS[command] if action != _SUPERSEDED)
-    return argument("action", metavar="|".join(listed), help=about)
+    return argument("action", metavar="|".join(_ACTIONS[command]), help=about)
 
 
 add_token: Final = all_of(
-    _action("token", "print a new token, or remove one for good"),
-    argument("name_or_file", metavar="NAME", nargs="?", help="the name of the token"),
+    _action(
+        "token", "print a new token; remove one for good; or copy the tokens of a file to all nodes"
+    ),
+    argument(
+        "name_or_file",
+        metavar="NAME|FILE",
+        nargs="?",
+        help="the name of the token; with adopt, a file as for parkingd --api-tokens",
+    ),
     argument("role", metavar="ROLE", nargs="?", help="read, lane, attendant or operator"),
 )
 add_user: Final = all_of(

@@ -25,6 +25,17 @@ def add_plate(parser: argparse.ArgumentParser) -> None:
     add_region(parser)
 
 
+def add_where(parser: argparse.ArgumentParser) -> None:
+    """The arguments of `where`."""
+    parser.add_argument(
+        "plate",
+        metavar="PLATE",
+        help="the licence plate, or a pattern in which * stands for any characters; a pattern lists"
+        " every car inside that matches",
+    )
+    add_region(parser)
+
+
 def add_let_in(parser: argparse.ArgumentParser) -> None:
     """The arguments of `let-in`."""
     parser.add_argument("plate", metavar="PLATE", help=PLATE)
@@ -46,7 +57,9 @@ def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("plate", metavar="PLATE", nargs="?", help=PLATE)
     add_region(parser)
     parser.add_argument("gate", metavar="GATE", type=int, nargs="?", help="the gate number, from 1")
-    parser.add_argument("--gate", metavar="N", type=int, dest="gate_flag", help=argparse.SUPPRESS)
+    parser.add_argument(
+        "--gate", metavar="N", type=int, dest="gate_flag", help="the gate number; default: GATE"
+    )
     parser.add_argument(
         "--no-plate",
         action="store_true",

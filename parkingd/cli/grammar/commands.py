@@ -3,8 +3,7 @@
 Only the parser of the given command is built, with the global flags added. Building all parsers
 would take longer than the daemon takes to respond.
 
-A flag whose help is suppressed is a synonym, is superseded, or is for developers. It keeps working,
-and has a row in docs/reference/commands.md#forms-that-the-help-omits.
+A flag whose help is suppressed is for developers, and a page in docs/internals describes it.
 """
 
 from __future__ import annotations
@@ -174,8 +173,8 @@ _EVERYDAY: Final = {
     "where": CommandHelp(
         "PLATE",
         "Show one car; exit status 5 when it is not inside.",
-        ("where ABC123", "where ABC123 --json"),
-        car_arguments.add_plate,
+        ("where ABC123", "where ABC123 --json", "where 'KA*314'"),
+        car_arguments.add_where,
     ),
     "search": CommandHelp(
         "TEXT",
@@ -446,9 +445,9 @@ _ACCESS: Final = {
         "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"
     ),
     "token": CommandHelp(
-        "add|remove ...",
-        "Add or remove a token on all nodes.",
-        ("token add north-camera lane", "token remove north-camera"),
+        "add|remove|adopt ...",
+        "Add or remove tokens on all nodes.",
+        ("token add north-camera lane", "token remove north-camera", "token adopt tokens.txt"),
         access_arguments.add_token,
         access_arguments.check_access,
     ),

@@ -10,12 +10,7 @@ from typing import Any, Final, NoReturn
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import command_hint, flag_hint
 from parkingd.cli.text.flag_parser import Example, FlagParser
-from parkingd.config.options import (
-    FILE_FLAG,
-    FILE_VARIABLE,
-    OPTIONS,
-    SUPERSEDED,
-)
+from parkingd.config.options import FILE_FLAG, FILE_VARIABLE, OPTIONS
 from parkingd.errors import UsageError
 from parkingd.peers.secrets.invitation import MARK, is_complete
 
@@ -94,8 +89,7 @@ def add_settings(
         elif not option.metavar:
             const = not option.flag.startswith("--no-")
             given = {"action": "store_const", "const": const}
-        is_in_help = is_listed and option.group != SUPERSEDED
-        given["help"] = description if is_in_help else argparse.SUPPRESS
+        given["help"] = description if is_listed else argparse.SUPPRESS
         groups[option.group].add_argument(option.flag, dest=option.key, **given)
 
 

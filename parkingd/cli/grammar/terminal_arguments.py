@@ -66,7 +66,6 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--seconds", metavar="S", type=float, help="how long to run; default: until the day is over"
     )
-    parser.add_argument("--minutes", metavar="M", type=float, help=argparse.SUPPRESS)
     parser.add_argument(
         "--kill-every",
         metavar="SECONDS",
@@ -78,15 +77,11 @@ def add_demo(parser: argparse.ArgumentParser) -> None:
 
 def check_demo(_: str, given: argparse.Namespace) -> None:
     """Validate the arguments of `demo`. Raises UsageError."""
-    for flag in ("speed", "seconds", "minutes", "kill_every"):
+    for flag in ("speed", "seconds", "kill_every"):
         value = getattr(given, flag)
         if value is not None and not 0 < value < float("inf"):
             name = flag.replace("_", "-")
             raise UsageError(f"--{name} {value:g} is out of range", "give a number above 0")
-    if given.minutes is not None:
-        if given.seconds is not None:
-            raise UsageError("--seconds and --minutes are mutually exclusive", "give one of them")
-        given.seconds = 60 * given.minutes
 
 
 class _Shells(tuple[str, ...]):

@@ -77,7 +77,7 @@ def _cells(replicas: ReplicaList) -> list[list[str]]:
 
 
 def _state(row: Replica) -> str:
-    """The state of a row. Released scripts look for ``lacks N`` in it, also for a dead node."""
+    """The state of a row. Scripts look for ``lacks N`` in it, also for a dead node."""
     if row.state == ReplicaState.BEHIND:
         return f"lacks {words.missing_count(row)}"
     return words.state_of(row)

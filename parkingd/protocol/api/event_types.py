@@ -65,18 +65,14 @@ EVENT_TYPES: Final = (
     "setting",
     "action",
     "replica_joined",
-    "replica_fenced",
     "replica_forgotten",
     "replica_returned",
     "snapshot_joined",
     "warning",
     "warning_ended",
     "notice",
-    "capacity",
-    "transfer",
 )
-"""All types of events. No node of this version records the last two. They are reserved for another
-admission mode."""
+"""The types of events that a node writes, and that a filter accepts."""
 
 WARNING_DEBOUNCE_MS: Final = 10_000
 """``warning_ended`` is written once a warning has been absent for this long."""

@@ -382,7 +382,7 @@ def test_the_demo_follows_the_occupancy_of_the_day(day: str) -> None:
     [
         (["--speed", "0"], "--speed 0 is out of range"),
         (["--kill-every", "nan"], "--kill-every nan is out of range"),
-        (["--seconds", "5", "--minutes", "1"], "mutually exclusive"),
+        (["--minutes", "1"], "unknown flag --minutes"),
         (["--day", "sunday"], "--day must be trier, oldenburg or ulm"),
     ],
 )

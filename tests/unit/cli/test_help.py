@@ -171,16 +171,11 @@ def test_a_help_calls_the_car_park_by_one_name(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in PARSERS if omitted_flags(PARSERS[name])])
-def test_an_omitted_flag_is_in_the_table_of_the_reference_and_in_no_guide(name: str) -> None:
-    table = text_of(ROOT / "docs/reference/commands.md").split("## Forms that the help omits")[1]
-    forms = [set(re.findall(r"[\w-]+", it)) for it in re.findall(r"(?m)^\|(.*?)\|", table)]
-    folders = ("start", "lane", "office", "operate", "programs")
-    guides = "".join(text_of(page) for it in folders for page in ROOT.glob(f"docs/{it}/*.md"))
-    command = name.split()[-1]
+def test_a_flag_without_help_is_described_in_the_internals_alone(name: str) -> None:
     for flag in omitted_flags(PARSERS[name]):
-        assert any({command, flag} <= form for form in forms), flag
-        assert flag not in re.findall(r"[\w-]+", as_text(PAGES[name]))
-        assert not re.findall(rf"\b{command} [^`\n]*{flag}(?![\w-])", guides)
+        mention = re.compile(rf"{name} [^`\n]*{flag}(?![\w-])")
+        pages = [it for it in ROOT.glob("docs/*/*.md") if mention.search(text_of(it))]
+        assert {it.parent.name for it in pages} == {"internals"}, flag
 
 
 def test_the_reference_names_every_flag_under_its_command() -> None:

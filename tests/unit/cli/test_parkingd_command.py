@@ -19,7 +19,7 @@ import parkingd
 from parkingd.cli.parkingd import CRASH_FILE, config_as_toml, main
 from parkingd.cli.text.logs import LIMIT_KEYS_MAX, RateLimit, configure_logging
 from parkingd.config import Config, load_config
-from parkingd.config.options import OPTIONS, SUPERSEDED
+from parkingd.config.options import OPTIONS
 from parkingd.daemon.credentials import etcd_credentials
 from parkingd.errors import ConfigError, StorageError
 from parkingd.peers.secrets.credential_files import CredentialFiles
@@ -296,13 +296,12 @@ def test_version_lists_the_components():
     assert {"Python", "pyzmq", "libzmq"} <= rows.keys()
 
 
-def test_help_shows_every_current_flag_with_its_variable(capsys: pytest.CaptureFixture[str]):
+def test_help_shows_every_flag_with_its_variable(capsys: pytest.CaptureFixture[str]):
     assert main(["--help"]) == 0
     text = capsys.readouterr().out
     for option in OPTIONS:
-        if option.group != SUPERSEDED:
-            assert option.flag in text
-            assert option.environment in text
+        assert option.flag in text
+        assert option.environment in text
     assert max(map(len, text.splitlines())) <= 80
 
 

@@ -81,7 +81,7 @@ def test_every_verb_has_a_command_with_an_example(sent: set[str]) -> None:
     Path("tokens.txt").write_text("lane 0123456789abcdef\n")
     Path("season.csv").write_text("plate\nA1\n")
     lines = [f"set {name} {value}" for name, value in SETTING_VALUES.items()]
-    lines += ["export --log", "token adopt tokens.txt"]  # The help omits these forms.
+    lines += ["export --log"]  # A flag for developers has no example.
     for name, described in COMMANDS.items():
         if name not in ("top", "demo", "completion"):  # They have no verb of their own.
             lines += [example for example in described.examples if "<" not in example]

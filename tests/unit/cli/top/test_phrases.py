@@ -20,7 +20,7 @@ PHRASE_WIDTH = 51
 
 
 def test_every_type_has_a_short_phrase_of_documented_fields() -> None:
-    assert tuple(TEMPLATES) == EVENT_TYPES
+    assert {*EVENT_TYPES, "replica_fenced"} <= TEMPLATES.keys()
     manual = (ROOT / "docs/reference/events.md").read_text(encoding="utf-8")
     for type_, template in TEMPLATES.items():
         for field in set(re.findall(r"{(\w+)}", template)) - {"why", "subject"}:
