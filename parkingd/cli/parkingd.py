@@ -195,7 +195,7 @@ def config_as_toml(config: Config) -> str:
             lines.append(f'# {option.key} = "{MASK}"  # masked; from {origin}')
         else:
             if option.key == "srv":
-                value = str(value).removesuffix(".")  # Every release prints the name without it.
+                value = str(value).removesuffix(".")
             lines.append(f"{option.key} = {toml_value(value)}  # {_comment(origin)}")
     if config.cameras:
         tables = {camera.name: camera.given for camera in config.cameras}

@@ -80,7 +80,12 @@ def test_only_the_intended_names_are_gone(released, today):
 
 def test_the_changelog_names_every_break():
     newest = text_of(ROOT / "CHANGELOG.md").split("\n## ")[1]
-    words = (*breaks.NAMES.values(), *breaks.VALUES, *breaks.PATHS.values())
+    words = (
+        *breaks.NAMES.values(),
+        *breaks.VALUES,
+        *breaks.PATHS.values(),
+        *breaks.EXAMPLES.values(),
+    )
     assert [it for it in words if f"`{it}`" not in newest] == []
 
 

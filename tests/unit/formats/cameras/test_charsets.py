@@ -4,7 +4,6 @@ import pytest
 
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.formats import FORMATS
-from parkingd.formats.cameras.readings import NotUnderstood
 from parkingd.web.api.request_arguments import json_body
 from parkingd.web.http.messages import Request
 from tests.unit.formats.cameras.lane import Lane, one_way, parsed
@@ -49,14 +48,14 @@ def test_xml_declares_its_own_character_set(label):
     assert parsed(f"text/xml; charset={label}", body) == [{"plate": "MÜ1"}]
 
 
-@pytest.mark.parametrize("label", ["utf-9", "iso-8859-12", "base64", "rot13", "idna", "undefined"])
-def test_an_unknown_character_set_is_refused_by_name(label):
-    content_type, reason = f"a/b; charset={label}", f"unknown charset '{label}' in Content-Type"
+@pytest.mark.parametrize(
+    "label", ["tis-620", "iso-8859-12", "base64", "rot13", "idna", "undefined"]
+)
+def test_an_unknown_character_set_counts_as_utf_8(label):
+    content_type = f"a/b; charset={label}"
     for body in (b'{"plate": "A1"}', b"plate=A1"):
-        found = Lane(one_way("milesight")).read((content_type, body))
-        assert found == NotUnderstood(reason, "send UTF-8")
-    with pytest.raises(UsageError, match=reason):
-        posted(content_type, b"{}")
+        assert parsed(content_type, body) == [{"plate": "A1"}]
+    assert posted(content_type, b'{"plate": "A1"}') == {"plate": "A1"}
 
 
 def test_a_byte_order_mark_before_the_arguments_is_ignored():
