@@ -283,15 +283,14 @@ def test_ctl_fails_at_once_when_no_daemon_runs(cluster: Cluster) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("tells_until", [True, False], ids=["today", "0.1.0"])
 def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
-    cluster: Cluster, tells_until: bool
+    cluster: Cluster,
 ) -> None:
     gary, diane = cluster.start_all("gary", "diane")
     gary.read("track", "BACK1", 1)
     diane.wait_for("inside=1")
     args = {"plate": "BACK1", "gate": 1, "request": b"\1" * 16}
-    until_ms, first_ms = (boot_ms() + 1_500, boot_ms()) if tells_until else (None, None)
+    until_ms, first_ms = boot_ms() + 1_500, boot_ms()
     with zmq.Context() as context, context.socket(zmq.DEALER) as lane:
         lane.connect(f"ipc://{gary.control}")
         lane.send(encode_request(Request(1, "lot", {}, 5_000)))
@@ -302,7 +301,7 @@ def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
         diane.read("exit", "BACK1", 1, "--request-id", "01" * 16)
         diane.read("track", "BACK1", 1)
         gary.process.send_signal(signal.SIGCONT)
-        assert decode_reply(lane.recv()).kind == ("Exit" if tells_until else "Error")
+        assert decode_reply(lane.recv()).kind == "Exit"
     agree([gary, diane])
     assert diane.plates() == ["BACK1"]
 

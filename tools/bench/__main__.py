@@ -16,7 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from tests.system.upgrade.release import COMMITS
+from tests.system.upgrade.release import PREVIOUS
 from tools.bench import (
     arrivals,
     calls,
@@ -225,7 +225,9 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
     versions = parser.add_mutually_exclusive_group()
     versions.add_argument(
-        "--release", choices=COMMITS, help=f"measure this version's programs in {', '.join(PAIRED)}"
+        "--release",
+        choices=[PREVIOUS],
+        help=f"measure this version's programs in {', '.join(PAIRED)}",
     )
     versions.add_argument(
         "--compare",

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from contextlib import ExitStack, closing
 
-import pytest
-
-from tests import ROOT
 from tests.support.polling import until
 from tests.support.programs import program_or_skip, terminate
 from tests.system.net.lab import NetLab, whole
@@ -18,7 +15,6 @@ from tests.system.net.shared_address import (
     SharedAddress,
     start_keepalived,
 )
-from tests.system.upgrade.release import COMMITS
 
 
 def test_another_node_serves_the_address_after_each_kind_of_fault(lab: NetLab) -> None:
@@ -55,15 +51,10 @@ def test_the_camera_learns_which_of_two_holders_remains(lab: NetLab) -> None:
         camera_turns_to(winner)
 
 
-@pytest.mark.parametrize("old", [None, "holder", "standby"])
-def test_after_a_gap_the_address_stays_with_its_holder(lab: NetLab, old: str | None) -> None:
-    """The standby has the higher IP address, which wins between equal priorities. ``old``: the
-    machine that has the configuration of 0.6.0, as during an upgrade."""
+def test_after_a_gap_the_address_stays_with_its_holder(lab: NetLab) -> None:
+    """The standby has the higher IP address, which wins between equal priorities."""
     program_or_skip("keepalived")
     holder, standby = (lab.network.add_machine() for _ in range(2))
-    released = lab.root / "released.conf"
-    show = ("git", "-C", ROOT, "show", f"{COMMITS['0.6.0']}:{EXAMPLE.resolve().relative_to(ROOT)}")
-    released.write_text(run(*map(str, show)))
 
     def holders() -> list[Machine]:
         return [it for it in (holder, standby) if f"{ADDRESS}/" in run(*it.prefix, "ip", "addr")]
@@ -73,12 +64,10 @@ def test_after_a_gap_the_address_stays_with_its_holder(lab: NetLab, old: str | N
 
     with ExitStack() as stack:
         for machine, name in ((holder, "holder"), (standby, "standby")):
-            example = released if name == old else EXAMPLE
-            process = start_keepalived(machine, lab.root / name, example, script="/bin/true")
+            process = start_keepalived(machine, lab.root / name, EXAMPLE, script="/bin/true")
             stack.callback(terminate, process)
             logs(name, "Entering MASTER" if machine is holder else "Entering BACKUP")
-        if old != "holder":
-            logs("holder", "priority from 90 to 110")
+        logs("holder", "priority from 90 to 110")
         assert holders() == [holder]
         lab.network.cut([standby], [holder])
         until(lambda: len(holders()) == 2, "both have the address")

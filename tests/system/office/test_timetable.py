@@ -215,9 +215,7 @@ def test_saturday_gets_its_own_hours_and_the_weekdays_stay(site: Site) -> None:
     desk.go_to("settings")
 
     enter(desk, "Add hours", gate="2", days="Sat", hours="9-14")
-    assert "0.6.0" not in desk.text()
     enter(desk, gate="1")
-    desk.sees("cannot go back to version 0.6.0", "dialog")
     assert "This replaces" not in desk.text()
     desk.click("Add other days")
     desk.type("days3", "Sunny")
@@ -231,7 +229,6 @@ def test_saturday_gets_its_own_hours_and_the_weekdays_stay(site: Site) -> None:
     desk.sees("Gate 1\nOpen Mon-Fri 07:00-19:00; Sat 09:00-14:00")
 
     enter(desk, "Change: Who may", "Add other days", days2="Fri-Sat", hours2="9-14")
-    assert "0.6.0" not in desk.evaluate("document.querySelector('dialog').innerText")
     save(desk)
     desk.sees("Several rows name the same days (Fri)")
     desk.sees("Fri-Sat 09:00-14:00", "main")
@@ -274,7 +271,7 @@ def test_a_holiday_is_entered_ahead_and_outlasts_a_hold(site: Site) -> None:
     desk.sees("There are no holidays. On a holiday,")
 
     desk.click("Add a holiday")
-    desk.sees("cannot go back to version 0.6.0", "dialog")
+    desk.sees("Add a holiday", "dialog")
     pick(desk, first=tuesday, last=monday)
     name, text = complaint(desk)
     assert (name, text.endswith("or a later day.")) == ("last", True)

@@ -15,6 +15,7 @@ import zmq
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.control import listener
 from parkingd.control import server as control
+from parkingd.control.deadlines import times_of
 from parkingd.control.server import ControlServer
 from parkingd.errors import ConfigError
 from parkingd.formats.control import zmtp
@@ -455,3 +456,8 @@ def test_requests_are_executed_even_if_their_client_disconnects_at_once(server, 
         client.send(request(id_, "lot"))
     client.close(linger=5_000)
     until(lambda: len(server.node.seen) == 900)
+
+
+@pytest.mark.parametrize(("until_ms", "deadline_ms"), [(3_000, 3_000), (9_000, 6_000)])
+def test_a_deadline_is_at_most_one_timeout_away(until_ms: int, deadline_ms: int) -> None:
+    assert times_of(Request(1, "exit", {}, 5_000, until_ms), 1_000)[0] == deadline_ms

@@ -8,7 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.storage.state.checksums import STORE_CHECKSUM
 from parkingd.storage.state.database import Database
+from parkingd.storage.state.database_format import OVERWRITES
 from parkingd.storage.state.stored_lot import is_of_this_version
 from tests.support.samples import GOLDEN
 
@@ -26,3 +28,20 @@ def test_a_database_gets_format_5_when_it_is_opened(tmp_path: Path, sample: str 
     assert is_of_this_version(tmp_path) == (sample is None), "a lot has yet to record the level"
     with closing(sqlite3.connect(path)) as file:
         assert file.execute("PRAGMA user_version").fetchone() == (5,)
+
+
+@pytest.mark.parametrize("has_checksums", [True, False])
+def test_a_file_whose_last_writer_kept_no_checksums_is_recounted_and_overwritten(
+    tmp_path: Path, has_checksums: bool
+) -> None:
+    """Version 0.2.0 could start on a file of 0.3.0, and then replaced the table ``store``."""
+    path = tmp_path / "parkingd.db"
+    with closing(sqlite3.connect(path)) as file:
+        file.executescript((GOLDEN / "0.3.0/local/gary/database.sql").read_text())
+        file.executescript(f"PRAGMA application_id = {OVERWRITES}; DELETE FROM unjudged")
+        if not has_checksums:
+            file.executescript(f"DELETE FROM store WHERE key = '{STORE_CHECKSUM}'")
+    with closing(Database.open(path)) as database:
+        (mark,) = database.connection.execute("PRAGMA application_id").fetchone()
+        (unjudged,) = database.connection.execute("SELECT count(*) FROM unjudged").fetchone()
+    assert (mark == OVERWRITES, unjudged == 0) == (has_checksums, has_checksums)

@@ -45,10 +45,10 @@ def test_a_car_that_has_left_since_stays_out():
 
 @pytest.mark.parametrize("end", [None, "exit", "removal"])
 def test_a_stay_of_this_very_lot_is_not_recorded_again(end, monkeypatch):
-    """The stay has no request id, and its tombstone is collected. Only its dot is still known."""
+    """Once its tombstone and its request id have expired, only its dot shows that it is known."""
     monkeypatch.setattr(tombstone_collector, "TOMBSTONE_RETENTION_MS", 1_000)
     a, _ = Stage().found("a", "b", gates=1)
-    a.track("KA1")
+    a.ask(Track("KA1", 1, None), Entry)
     (stay,) = a.node.state.stays.visible("KA1")
     if end == "exit":
         a.exit("KA1")
@@ -56,10 +56,12 @@ def test_a_stay_of_this_very_lot_is_not_recorded_again(end, monkeypatch):
         a.ask(Remove("KA1", None, None), Change)
     a.stage.pass_ms(8_000)
     assert a.node.state.stays.tombstone_count == 0
-    assert missing(a, stay) == []
+    assert missing(a, stay, stay._replace(cause=b"a forgotten id .")) == []
 
 
-def test_an_unreadable_row_costs_only_its_own_car():
+def test_a_row_that_is_no_stay_is_skipped():
     (a,) = Stage().found("a", gates=1)
-    rows = [b"\xc1", pack_record(foreign_stay(a.now.wall_ms))]
+    a.exit("KB2")
+    (tombstone,) = a.node.state.stays.tombstones_of("KB2")
+    rows = [b"\xc1", pack_record(tombstone), pack_record(foreign_stay(a.now.wall_ms))]
     assert [it.plate for it in missing_entries(rows, a.node.state, a.now.wall_ms)] == ["KA1"]

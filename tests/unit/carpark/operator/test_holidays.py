@@ -117,7 +117,7 @@ def test_the_longest_list_reaches_every_node_and_its_journal():
 
 def test_holidays_without_any_hours_are_said_to_have_no_effect():
     (box,) = Stage().found("a")
-    assert codes(holidays(box, "2099-12-24")) == ["way_back_closed", "holidays_unused"]
+    assert codes(holidays(box, "2099-12-24")) == ["holidays_unused"]
 
 
 def test_holidays_warn_if_visitors_still_come_in_and_the_advice_keeps_them_out():

@@ -6,13 +6,11 @@ import pytest
 
 from parkingd.core.cars.plate_list import without_holder
 from parkingd.core.events.kinds import Join, Setting
-from parkingd.core.lot.levels import LEVEL
-from parkingd.core.state.checksums import Checksums
+from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import ReadDigest, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.cluster.lifecycle import own_level
 from parkingd.protocol.wire.messages import SnapshotRequest
 from tests.support.ruled_lots import lot_with
 from tests.support.watching import warns
@@ -100,13 +98,11 @@ def test_every_node_gets_the_fields_of_settings_and_joins_that_any_node_has(olde
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("level", [4, LEVEL])
-def test_a_difference_that_no_repair_ends_causes_few_snapshots_and_one_warning(level, monkeypatch):
-    """Each node hashes the same data in its own way, as two versions of Python do at level 4."""
-    monkeypatch.setattr(own_level, "LEVEL", level)
+def test_a_difference_that_no_repair_ends_causes_few_snapshots_and_one_warning(monkeypatch):
+    """Each node hashes the same data in its own way."""
     a, b = boxes = lot_with_holders("ab")
     with monkeypatch.context() as patch:
-        patch.setattr(Checksums, "of_list", lambda self: int(self is a.node.state.checksums))
+        patch.setattr(LotState, "list_checksum", lambda self: int(self is a.node.state))
         a.stage.pass_ms(15_000)
         for _ in range(60):
             a.stage.pass_ms(5_000)
@@ -121,7 +117,7 @@ def test_a_difference_that_no_repair_ends_causes_few_snapshots_and_one_warning(l
 def test_a_new_difference_does_not_wait_for_the_backoff_of_an_earlier_one(monkeypatch):
     a, b, c = lot_with_holders("abc")
     with monkeypatch.context() as patch:
-        patch.setattr(Checksums, "of_list", lambda self: int(self is c.node.state.checksums))
+        patch.setattr(LotState, "list_checksum", lambda self: int(self is c.node.state))
         a.stage.pass_ms(180_000)
     a.stage.pass_ms(20_000)
     drop_holder(c, "KA1")
