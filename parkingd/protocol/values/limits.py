@@ -14,6 +14,10 @@ CHUNK_FRAME_BYTES_MAX: Final = 256 * 1024
 """The largest frame of a snapshot chunk, and of a message with a causal context. This is also
 MAXMSGSIZE of the sockets."""
 
+PAYLOAD_BYTES_MAX: Final = CHUNK_FRAME_BYTES_MAX - 1024
+"""The bytes of records that fit into a frame even without compression. 2,500 cars take less than
+half of this; events of unknown kinds and long texts may take more."""
+
 EVENT_BYTES_MAX: Final = 24 * 1024
 """The size limit of one event. The largest event is a seal with 1,024 intervals."""
 

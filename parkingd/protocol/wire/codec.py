@@ -85,7 +85,8 @@ _HEAD: Final = bytes((0x90 | _ENVELOPE_FIELDS, WIRE_VERSION))
 """The first bytes of every frame of this version."""
 _SENDER_BYTES_MAX: Final = 192
 """The cluster, name, replica and incarnation of an envelope at their greatest, and a nonce."""
-_TEXT_BYTES_MAX: Final = 1_024
+_HEAD_BYTES_MAX: Final = 1_024
+"""The start of a frame that is read to find out why it is refused."""
 _PACKED_BYTES_MAX: Final = 4 * 1024 * 1024
 """The maximum size of packed data outside a frame: from a snapshot or the local disk."""
 
@@ -328,15 +329,13 @@ def _frame_bytes_max(kind: int) -> int:
 
 def _unpack(packed: bytes) -> object:
     """Unpack MessagePack. The result holds ints, texts, binaries and tuples, and maybe other values
-    that `checks` refuses."""
+    that `checks` refuses. The input bounds each text and binary, and the layouts limit them."""
     if len(packed) > _PACKED_BYTES_MAX:
         raise WireError("oversize", f"{len(packed)} bytes")
     try:
         unpacked: object = msgpack.unpackb(
             packed,
             use_list=False,
-            max_str_len=_TEXT_BYTES_MAX,
-            max_bin_len=_PACKED_BYTES_MAX,
             max_array_len=ARRAY_LENGTH_MAX,
             max_map_len=0,
             max_ext_len=0,
@@ -360,7 +359,6 @@ def _head_untrusted(frame: bytes) -> tuple[object, ...]:
     unpacker = msgpack.Unpacker(
         max_buffer_size=CHUNK_FRAME_BYTES_MAX,
         use_list=False,
-        max_str_len=_TEXT_BYTES_MAX,
         max_bin_len=0,
         max_array_len=0,
         max_map_len=0,
@@ -368,7 +366,7 @@ def _head_untrusted(frame: bytes) -> tuple[object, ...]:
     )
     head: list[object] = []
     try:
-        unpacker.feed(frame[:_TEXT_BYTES_MAX])
+        unpacker.feed(frame[:_HEAD_BYTES_MAX])
         count = min(4, unpacker.read_array_header())
         head.extend(unpacker.unpack() for _ in range(count))
     except _UNPACK_ERRORS:

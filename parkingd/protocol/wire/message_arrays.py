@@ -14,6 +14,7 @@ from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
+    CHUNK_BYTES_MAX,
     DEVICE_MESSAGE_BYTES_MAX,
     DEVICE_REPORTS_MAX,
     EARLY_MAX,
@@ -21,6 +22,7 @@ from parkingd.protocol.values.limits import (
     HOPS_MAX,
     NAME_LENGTH_MAX,
     OPENED_REQUESTS_MAX,
+    PAYLOAD_BYTES_MAX,
     RAW_LENGTH_MAX,
     REPLICAS_MAX,
 )
@@ -151,7 +153,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     ),
     KIND_SNAPSHOT_CHUNK: layout(
         messages.SnapshotChunk, 3,
-        nonce=NONCE, index=CHUNK_COUNT, records=checked(parts.chunk, lambda packed: (packed,)),
+        nonce=NONCE, index=CHUNK_COUNT, records=parts.packed_records(CHUNK_BYTES_MAX),
     ),
     12: layout(messages.SnapshotAck, 2, nonce=NONCE, index=CHUNK_COUNT),
     13: layout(
@@ -188,7 +190,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     ),
     21: layout(
         messages.Handover, 4,
-        nonce=NONCE, lot=LOT, records=checked(parts.chunk, lambda packed: (packed,)),
+        nonce=NONCE, lot=LOT, records=parts.packed_records(PAYLOAD_BYTES_MAX),
         events=checked(parts.packed_events), now_ms=WALL_MS, started=integer(0, checks.TIME_MAX),
         age_ms=WALL_MS,
     ),

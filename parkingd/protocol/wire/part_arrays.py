@@ -14,7 +14,6 @@ from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.protocol.values.limits import (
-    CHUNK_BYTES_MAX,
     EPOCH_SEEN_MAX,
     EVENT_BYTES_MAX,
     GATES_MAX,
@@ -23,7 +22,7 @@ from parkingd.protocol.values.limits import (
     REVISION_MAX,
 )
 from parkingd.protocol.wire import checks
-from parkingd.protocol.wire.layout import Fields, flat_spans
+from parkingd.protocol.wire.layout import Fields, FieldType, checked, flat_spans
 from parkingd.protocol.wire.messages import (
     PORT_MAX,
     Address,
@@ -198,13 +197,17 @@ def gaps(value: object) -> tuple[tuple[ReplicaId, int, int], ...]:
     return tuple(found)
 
 
-def chunk(value: object) -> bytes:
-    """The packed records of a snapshot chunk. They are wrapped in an array, because a bare binary
-    in this position means a deflated array."""
-    records = checks.fields(value, 1, "records")[0]
-    if type(records) is not bytes or len(records) > CHUNK_BYTES_MAX:
-        raise checks.malformed("records")
-    return records
+def packed_records(bytes_max: int) -> FieldType:
+    """The field of packed records. They are wrapped in an array, because a bare binary in this
+    position means a deflated array."""
+
+    def read(value: object) -> bytes:
+        records = checks.fields(value, 1, "records")[0]
+        if type(records) is not bytes or len(records) > bytes_max:
+            raise checks.malformed("records")
+        return records
+
+    return checked(read, lambda records: (records,))
 
 
 def fencing_token(value: object) -> FencingToken:
