@@ -9,7 +9,6 @@ from typing import Final
 
 from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
-from parkingd.protocol.wire.messages import Heartbeat
 from tests import ROOT
 from tools.fuzz.target import Target, expanded
 
@@ -41,8 +40,6 @@ def _decode(data: bytes) -> None:
         name, replica, incarnation, message = codec.decode_untrusted(data, cluster="default")
     except WireError:
         return
-    if isinstance(message, Heartbeat) and message.every == 1:
-        message = message._replace(watchers=(), calls=0)  # See `heartbeat_array`.
     frame = codec.encode(
         message, cluster="default", name=name, replica=replica, incarnation=incarnation
     )

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from inspect import signature
+from itertools import chain
 from types import NoneType
 from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar, cast
 
@@ -146,6 +147,8 @@ def table(inner: Sequence[FieldType], new: Callable[[Fields], T], length_max: in
     distinct value, so that a long table is cheap. A scalar must be its own wire form."""
 
     def read(items: object) -> tuple[T, ...]:
+        if items == ():  # Most tables of a heartbeat are empty, and most frames are heartbeats.
+            return ()
         rows = [
             checks.fields(it, len(inner), "row") for it in checks.array(items, length_max, "array")
         ]
@@ -162,6 +165,19 @@ def _column(field: FieldType, items: Fields) -> Sequence[object]:
     for item in set(items):
         field.read(item, 0)
     return items
+
+
+def pairs(first: FieldType, second: FieldType, count_max: int) -> FieldType:
+    """At most ``count_max`` pairs of scalars, in the flat form [first, second, first, ...]."""
+
+    def read(items: object) -> tuple[Fields, ...]:
+        flat = checks.array(items, 2 * count_max, "pairs")
+        if len(flat) % 2:
+            raise checks.malformed("pairs")
+        both = zip(flat[::2], flat[1::2], strict=True)
+        return tuple([(first.read(one, 0), second.read(other, 0)) for one, other in both])
+
+    return checked(read, lambda values: tuple(chain.from_iterable(values)))
 
 
 def dots(count_max: int) -> FieldType:

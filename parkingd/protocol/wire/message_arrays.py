@@ -7,17 +7,20 @@ are in `part_arrays`.
 
 from __future__ import annotations
 
-from typing import Final, cast
+from typing import Final
 
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
+    BEATS_EVERY_MAX,
     CHUNK_BYTES_MAX,
     DEVICE_MESSAGE_BYTES_MAX,
     DEVICE_REPORTS_MAX,
+    DISPUTES_MAX,
     EARLY_MAX,
+    GATES_MAX,
     HELLO_PEERS_MAX,
     HOPS_MAX,
     NAME_LENGTH_MAX,
@@ -25,10 +28,12 @@ from parkingd.protocol.values.limits import (
     PAYLOAD_BYTES_MAX,
     RAW_LENGTH_MAX,
     REPLICAS_MAX,
+    SIGHTINGS_MAX,
+    SUSPICIONS_MAX,
+    WATCHERS_MAX,
 )
 from parkingd.protocol.wire import checks, messages, past_arrays
 from parkingd.protocol.wire import part_arrays as parts
-from parkingd.protocol.wire.heartbeat_array import HEARTBEAT
 from parkingd.protocol.wire.layout import (
     BOOLEAN,
     GROUP,
@@ -47,6 +52,7 @@ from parkingd.protocol.wire.layout import (
     layout,
     nested,
     optional,
+    pairs,
     shortened,
     table,
     text,
@@ -76,13 +82,18 @@ GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
 PASSAGE: Final = optional(checked(parts.passage))
 RUNS: Final = array(parts.run, REPLICAS_MAX)
 NAME: Final = checked(checks.name)
+GATE: Final = checked(parts.gate)
+SUSPICIONS: Final = table(
+    (NAME, INCARNATION, SEQ, BOOLEAN), messages.Suspicion._make, SUSPICIONS_MAX
+)
+SIGHTINGS: Final = table((NAME, INCARNATION, SEQ, SEQ), messages.Sighting._make, SIGHTINGS_MAX)
 SLOT: Final = integer(0, DEVICE_REPORTS_MAX - 1)
 MONO_MS: Final = integer(-(2**50), 2**50)
 IGNORED_CAUSES_MAX: Final = 32
 
 APPROACH: Final = layout(
     messages.Approach, 7,
-    gate=checked(parts.gate), text=TEXT, is_entry=BOOLEAN, id=REQUEST, began_ms=MONO_MS,
+    gate=GATE, text=TEXT, is_entry=BOOLEAN, id=REQUEST, began_ms=MONO_MS,
     read_ms=MONO_MS, seen_ms=MONO_MS, passage=optional(REQUEST), rear_passage=optional(REQUEST),
     is_assumed=BOOLEAN, key=TEXT, denial=CODE, is_recorded=BOOLEAN, closes_ms=optional(MONO_MS),
     tries=SEQ, pause_ms_min=MONO_MS, pause_ms_max=MONO_MS,
@@ -129,7 +140,17 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         reason=CODE, detail=PROSE, held=CONTEXT, is_holder_heard=optional(BOOLEAN),
         is_for_newcomer=BOOLEAN,
     ),
-    3: cast("Layout[messages.Message]", HEARTBEAT),
+    3: layout(
+        messages.Heartbeat, 7,
+        beat=SEQ, head=SEQ, wall_ms=WALL_MS, refutation=SEQ, leaving=BOOLEAN,
+        suspicions=SUSPICIONS,
+        gates=optional(pairs(GATE, SEQ, GATES_MAX)), contested=pairs(GATE, NAME, DISPUTES_MAX),
+        is_clock_wrong=BOOLEAN, every=integer(1, BEATS_EVERY_MAX),
+        watchers=array(checks.name, WATCHERS_MAX), calls=SEQ, is_disk_failing=BOOLEAN,
+        sightings=SIGHTINGS,
+        is_commit_overdue=BOOLEAN, correction_s=integer(-checks.WALL_MS_MAX, checks.WALL_MS_MAX),
+        unreached=array(checks.name, SUSPICIONS_MAX),
+    ),
     4: layout(messages.Goodbye, 1, final_seq=SEQ),
     KIND_DELTA: layout(messages.Delta, 1, runs=RUNS),
     6: layout(
@@ -169,7 +190,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     # Only version 0.1.0 sent the kind 17. Do not reuse it.
     18: layout(
         messages.EnterAsk, 8,
-        nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=checked(parts.gate), request=REQUEST,
+        nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=GATE, request=REQUEST,
         epoch=SEQ, owner=OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
         seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
         via=array(checks.name, HOPS_MAX), passage=PASSAGE, age_ms=optional(WALL_MS), by=TEXT,
@@ -218,16 +239,16 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     26: layout(messages.DeviceAck, 4, node=NAME, slot=SLOT, incarnation=INCARNATION, version=SEQ),
     27: layout(
         messages.Opening, 4,
-        gate=checked(parts.gate), request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS,
+        gate=GATE, request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS,
         is_again=BOOLEAN, is_repeated=BOOLEAN, is_outdated=BOOLEAN,
     ),
     28: layout(
         messages.Opened, 4,
-        gate=checked(parts.gate),
+        gate=GATE,
         requests=checked(lambda it: checks.request_ids(it, OPENED_REQUESTS_MAX, "requests")),
         wall_ms=WALL_MS, age_ms=WALL_MS, is_holding=BOOLEAN, is_again=BOOLEAN,
     ),
-    29: layout(messages.BarrierQuery, 1, gate=checked(parts.gate)),
+    29: layout(messages.BarrierQuery, 1, gate=GATE),
     30: layout(messages.PastAsk, 3, nonce=NONCE, epoch=NONCE, after=SEQ),
     31: layout(
         messages.PastChanges, 4,
@@ -246,7 +267,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     ),
     37: layout(
         messages.Undecided, 6,
-        gate=checked(parts.gate), request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS, plate=TEXT,
+        gate=GATE, request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS, plate=TEXT,
         is_entry=BOOLEAN,
     ),
 }  # fmt: skip

@@ -433,8 +433,8 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.PastPage: every_field(msg.PastPage, nonces, up_to(4, past_parts), contexts),
     msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines())),
     msg.PastAck: every_field(msg.PastAck, nonces),
-    msg.Heartbeat: st.builds(
-        lambda *fields: msg.Heartbeat(*fields[:-5], *fields[-5], *fields[-4:]),
+    msg.Heartbeat: every_field(
+        msg.Heartbeat,
         numbers,
         numbers,
         walls,
@@ -446,16 +446,16 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | st.lists(st.tuples(upwards(GATES_MAX), numbers), max_size=4).map(tuple),
         st.lists(st.tuples(upwards(GATES_MAX), names), max_size=3).map(tuple),
         st.booleans(),
-        st.just((1, (), 0))
-        | st.tuples(
-            st.integers(2, BEATS_EVERY_MAX), st.lists(names, max_size=3).map(tuple), numbers
-        ),
+        st.integers(1, BEATS_EVERY_MAX),
+        up_to(3, names),
+        numbers,
         st.booleans(),
         st.lists(every_field(msg.Sighting, names, incarnations, numbers, numbers), max_size=3).map(
             tuple
         ),
         st.booleans(),
         st.just(0) | st.integers(-(2**38), 2**38),
+        up_to(3, names),
     ),
     msg.EnterAsk: every_field(
         msg.EnterAsk,
