@@ -25,7 +25,6 @@ from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.node.node import Node
 from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
 from parkingd.protocol.api.facts import (
-    ApiPort,
     ClockSet,
     Fact,
     MachineChecked,
@@ -35,6 +34,7 @@ from parkingd.protocol.api.facts import (
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
 from parkingd.protocol.members import GONE
 from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.reports import ApiPort
 from parkingd.storage.backup.daily_backups import DailyBackups, Turn
 from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.clock import is_synchronized, read_now

@@ -9,7 +9,8 @@ from functools import cache
 from typing import Final
 
 from parkingd.node.node import Node
-from parkingd.protocol.api.facts import ApiPort, Fact, PortsProbed
+from parkingd.protocol.api.facts import Fact, PortsProbed
+from parkingd.protocol.wire.reports import ApiPort
 from parkingd.web.api.camera_readiness import PROBE_QUERY, READY_PATH
 
 INTERVAL_S: Final = 5.0

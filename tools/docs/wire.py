@@ -7,14 +7,14 @@ import re
 from collections.abc import Iterator, Mapping
 
 from parkingd.protocol.values import limits
-from parkingd.protocol.wire import event_arrays, message_arrays
+from parkingd.protocol.wire import event_arrays, message_arrays, report_arrays
 
 
 def tables() -> str:
-    """Messages, events and bounds."""
-    messages, events = (
+    """Messages, events, reports and bounds."""
+    messages, events, reports = (
         {kind: (it.cls, it.required) for kind, it in table.LAYOUTS.items()}
-        for table in (message_arrays, event_arrays)
+        for table in (message_arrays, event_arrays, report_arrays)
     )
     return "\n".join(
         [
@@ -25,6 +25,10 @@ def tables() -> str:
             "## Events",
             "",
             *_table(events),
+            "",
+            "## Reports",
+            "",
+            *_table(reports),
             "",
             "## Bounds",
             "",

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from parkingd.errors import WireError
-from parkingd.protocol.wire import codec
+from parkingd.protocol.wire import codec, previous_release
 from tests import ROOT
 from tools.fuzz.target import Target, expanded
 
@@ -40,6 +40,8 @@ def _decode(data: bytes) -> None:
         name, replica, incarnation, message = codec.decode_untrusted(data, cluster="default")
     except WireError:
         return
+    if isinstance(message, previous_release.DeviceReport):
+        return  # That form cuts long texts.
     frame = codec.encode(
         message, cluster="default", name=name, replica=replica, incarnation=incarnation
     )

@@ -18,13 +18,12 @@ from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExch
 from parkingd.carpark.device_status.machines import Machines
 from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.quality import UNMATCHED, UNREADABLE
-from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.api.node_warnings import NOBODY, NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
-from parkingd.protocol.wire.messages import Quality
+from parkingd.protocol.wire.reports import CameraState, Quality
 
 MISSED_HEARTBEATS: Final = 3
 

@@ -24,7 +24,6 @@ from typing import Final
 from parkingd.carpark.device_status.exchange import ReportExchange
 from parkingd.carpark.device_status.heartbeat_interval import HeartbeatInterval
 from parkingd.carpark.device_status.quality import ReadingQuality
-from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
@@ -33,7 +32,7 @@ from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigure
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import Ignored
+from parkingd.protocol.wire.reports import CameraState, Ignored
 
 STRANGERS_MAX: Final = 8
 

@@ -16,17 +16,17 @@ from typing import Final
 
 from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange, by_device
 from parkingd.carpark.device_status.open_faults import OpenFaults
-from parkingd.carpark.device_status.states import EndpointState
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, offered_certificate
+from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, certificate_in
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
+from parkingd.protocol.wire.reports import Certificate, EndpointState
 
 ENDPOINTS_MAX: Final = DEVICE_REPORTS_MAX // 2
 """The number of slots that are set aside for endpoints. Endpoints take slots from the highest
@@ -79,6 +79,7 @@ class Endpoints:
             fault="" if fault is None else fault.code,
             detail=shortened(detail),
             is_on=is_on,
+            certificate=certificate_in(detail),
         )
         self._exchange.put(self._slots[name], state, now)
 
@@ -143,7 +144,7 @@ class Endpoints:
         fault = BARRIER_FAULTS.get(state.fault)
         reason = ": ".join(filter(None, (fault.text if fault else state.fault, state.detail)))
         if fault is not None:
-            reason = Coded(reason, f"device_{fault.code}", **offered_certificate(state.detail))
+            reason = Coded(reason, f"device_{fault.code}", **_offer(state.certificate))
         elif state.detail and not state.fault:
             reason = Coded(reason, "connection_only")
         return EndpointRow(
@@ -204,6 +205,13 @@ class Endpoints:
         subject = self._pulse_subject(gate)
         self._faults.close_if_older(subject, max(it.pulsed_ms for it in states), now)
         return bool(self._faults.get(subject))
+
+
+def _offer(certificate: Certificate | None) -> dict[str, str]:
+    """The values of the remark from which a client proposes to trust this certificate."""
+    if certificate is None:
+        return {}
+    return {"port": str(certificate.port), "fingerprint": certificate.fingerprint}
 
 
 def _broker_hint(detail: str) -> str:

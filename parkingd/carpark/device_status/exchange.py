@@ -20,21 +20,21 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Final, Generic, NamedTuple, TypeVar, cast
 
-from parkingd.carpark.device_status.states import (
-    CameraState,
-    EndpointState,
-    State,
-    StateT,
-    has_message,
-    is_same_contact,
-    without_texts,
-)
 from parkingd.core.events.erased import erasure_register
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, Member
+from parkingd.protocol.wire import previous_release
 from parkingd.protocol.wire.checks import NONCE_MAX
-from parkingd.protocol.wire.messages import DeviceAck, DeviceReport, DeviceState
+from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
+from parkingd.protocol.wire.reports import (
+    CameraState,
+    EndpointState,
+    State,
+    UnknownState,
+    contact_ms,
+    without_texts,
+)
 
 GRACE_MS: Final = 5_000
 """The time that reports need to arrive, also after a pause or a partition."""
@@ -43,11 +43,12 @@ SENT_MAX: Final = 64
 """The maximum number of reports that one member is sent in a second: at most 200 KB."""
 
 
+StateT = TypeVar("StateT", bound=State)
 _DeviceT = TypeVar("_DeviceT", CameraState, EndpointState)
 
 
 class Report(NamedTuple, Generic[StateT]):
-    """One report of one node, converted to the type of its kind."""
+    """The content of one report of one node."""
 
     node: str
     state: StateT
@@ -57,7 +58,7 @@ class Report(NamedTuple, Generic[StateT]):
 
 @dataclass(slots=True)
 class StoredReport:
-    """A report in its wire form, in which this node keeps and relays it."""
+    """A report as this node keeps and relays it."""
 
     report: DeviceReport
     heard_ms: int
@@ -78,7 +79,7 @@ class ReportExchange:
         self._current: list[StoredReport] = []
         self._current_for: object = None
         """The members and the metadata for which `_current` is valid; None after a new report."""
-        self._converted: dict[type[State], object] = {}
+        self._by_kind: dict[type, object] = {}
         """A cache of `reports`, by type. Every change of `_current` or of its texts clears it."""
 
     def current_reports(self) -> Sequence[StoredReport]:
@@ -90,7 +91,7 @@ class ReportExchange:
         ]
         view = (members, metadata, metadata.version)
         if view != self._current_for:
-            self._converted.clear()
+            self._by_kind.clear()
             best = (max(slot.values(), key=self._rank) for slot in self._slots.values() if slot)
             self._current = [it for it in best if not self._is_obsolete(it.report)]
             self._current_for = view
@@ -102,45 +103,41 @@ class ReportExchange:
         """The current reports of one kind. ``only_running`` leaves out the nodes for which
         `is_current` is false."""
         current = self.current_reports()
-        if kind not in self._converted:
-            self._converted[kind] = _convert(current, kind)
-        reports = cast("Sequence[Report[StateT]]", self._converted[kind])
+        if kind not in self._by_kind:
+            self._by_kind[kind] = _of_kind(current, kind)
+        reports = cast("Sequence[Report[StateT]]", self._by_kind[kind])
         if only_running:
             return [it for it in reports if self.is_current(it.node)]
         return reports
 
     def own(self, slot: int, kind: type[StateT]) -> StateT:
         """The content of one of this node's reports, which must be of this kind."""
-        state = kind.from_wire(self._own_wire_state(slot))
-        assert state is not None
+        state = self._own_state(slot)
+        assert isinstance(state, kind)
         return state
 
     def has_own(self, slot: int) -> bool:
         """Whether this node has a report of its own under the number ``slot``."""
         return (self._shared.settings.name, slot) in self._slots
 
-    def put(self, slot: int, state: State, now: Now) -> None:
-        """Replace one of this node's reports."""
-        self._put_wire_state(slot, state.to_wire(), now)
-
     def put_if_changed(self, slot: int, state: State, now: Now) -> None:
         """Replace one of this node's reports, unless it already has this content."""
-        wire_state = state.to_wire()
-        if not self.has_own(slot) or wire_state != self._own_wire_state(slot):
-            self._put_wire_state(slot, wire_state, now)
+        if not self.has_own(slot) or state != self._own_state(slot):
+            self.put(slot, state, now)
 
-    def _own_wire_state(self, slot: int) -> DeviceState:
+    def _own_state(self, slot: int) -> State:
         self._erase()
         return self._slots[self._shared.settings.name, slot][self._shared.incarnation].report.state
 
-    def _put_wire_state(self, slot: int, state: DeviceState, now: Now) -> None:
+    def put(self, slot: int, state: State, now: Now) -> None:
+        """Replace one of this node's reports."""
         shared, name = self._shared, self._shared.settings.name
         version = 1
         heard_ms = now.mono_ms
         old = self._slots.get((name, slot), {}).get(shared.incarnation)
         if old is not None:
             version = old.report.version + 1
-            if is_same_contact(old.report.state, state):
+            if contact_ms(old.report.state) == contact_ms(state):
                 heard_ms = old.heard_ms
         report = DeviceReport(name, shared.replica_id, shared.incarnation, slot, version, state)
         self._slots[name, slot] = {shared.incarnation: StoredReport(report, heard_ms)}
@@ -150,7 +147,7 @@ class ReportExchange:
         """Send this node's reports again under its new replica id."""
         for node, slot in list(self._slots):
             if node == self._shared.settings.name:
-                self._put_wire_state(slot, self._own_wire_state(slot), now)
+                self.put(slot, self._own_state(slot), now)
 
     def on_new_process(self, member: Member, before: Member) -> None:
         """Handle the restart of a member, which then needs all reports again. After a rollback of
@@ -182,9 +179,9 @@ class ReportExchange:
             return
         new = StoredReport(message, now.mono_ms - message.quiet_ms)
         if old and (message.version, message.replica) == (old.report.version, old.report.replica):
-            if has_message(message.state):  # An earlier copy may have lost its texts.
+            if old.report == _without_texts(old.report):  # That copy may have lost its texts.
                 old.report = message
-                self._converted.clear()
+                self._by_kind.clear()
         elif old is None or self._rank(new) > self._rank(old):
             self._slots.setdefault(key, {})[message.incarnation] = new
             self._prune(*key)
@@ -211,7 +208,9 @@ class ReportExchange:
         if not self._slots:
             return
         shared = self._shared
-        all_reports = self.current_reports()
+        all_reports = [
+            it for it in self.current_reports() if not isinstance(it.report.state, UnknownState)
+        ]
         peers = shared.peers_in_lot()
         alive = {member.name for member in peers}
         own_or_of_absent_nodes = [
@@ -227,7 +226,7 @@ class ReportExchange:
             for stored in lacking[:SENT_MAX]:
                 quiet_ms = now.mono_ms - stored.heard_ms
                 report = stored.report._replace(quiet_ms=quiet_ms, erasures=self._erasures)
-                shared.outbox.send(member.link, report)
+                shared.outbox.send(member.link, previous_release.report_for(member.level, report))
 
     def is_current(self, node: str, now: Now | None = None) -> bool:
         """Whether new reports of that node reach this one. If ``now`` is given, they must have done
@@ -270,7 +269,7 @@ class ReportExchange:
         erasures = sum(it.origin + it.seq for it in events if it is not None) % NONCE_MAX
         if erasures != self._erasures:
             self._erasures = erasures
-            self._converted.clear()
+            self._by_kind.clear()
             for slot in self._slots.values():
                 for stored in slot.values():
                     stored.report = _without_texts(stored.report)
@@ -287,14 +286,14 @@ def by_device(reports: Iterable[Report[_DeviceT]]) -> dict[str, dict[str, Report
     return devices
 
 
-def _convert(current: Iterable[StoredReport], kind: type[StateT]) -> list[Report[StateT]]:
-    reports = []
-    for stored in current:
-        state = kind.from_wire(stored.report.state)
-        if state is not None:
-            reports.append(Report(stored.report.node, state, stored.heard_ms))
-    return reports
+def _of_kind(current: Iterable[StoredReport], kind: type[StateT]) -> list[Report[StateT]]:
+    return [
+        Report(it.report.node, it.report.state, it.heard_ms)
+        for it in current
+        if isinstance(it.report.state, kind)
+    ]
 
 
 def _without_texts(report: DeviceReport) -> DeviceReport:
-    return report._replace(state=without_texts(report.state))
+    state = previous_release.without_machine_texts(without_texts(report.state))
+    return report._replace(state=state)

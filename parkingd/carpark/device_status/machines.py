@@ -10,23 +10,17 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Mapping
-from typing import Final, NamedTuple, cast
+from typing import Final, cast
 
 from parkingd.carpark.device_status.endpoints import MACHINE_SLOT
 from parkingd.carpark.device_status.exchange import ReportExchange
 from parkingd.carpark.device_status.open_faults import OpenFaults
-from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.facts import ApiPort, KeepalivedAsked, MachineChecked, PortsProbed
+from parkingd.protocol.api.facts import KeepalivedAsked, MachineChecked, PortsProbed
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.values.limits import DEVICE_MESSAGE_BYTES_MAX
-from parkingd.protocol.wire.layout import shortened
-from parkingd.protocol.wire.messages import DeviceState
-
-MACHINE: Final = "machine"
-"""The kind of the report."""
+from parkingd.protocol.wire.reports import HOSTS_MAX, PROBES_MAX, ApiPort, CameraState, Machine
 
 HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
 
@@ -45,65 +39,6 @@ _HANDICAPS: Final = frozenset(
     | {WarningKind.DISK_ALMOST_FULL, WarningKind.DEVICE_UNUSABLE, WarningKind.FEW_DESCRIPTORS}
 )
 """A node with one of these warnings may be unable to serve alone."""
-
-
-class Machine(NamedTuple):
-    """What one node reports about its machine."""
-
-    address: str
-    """The shared address that the report is about."""
-    is_ready: bool
-    hosts: tuple[str, ...]
-    role: str
-    problem: str
-    """Why the role is `UNABLE`."""
-    managed_address: str
-    """The address that the machine's keepalived manages; empty if keepalived does not name it."""
-    has_handicap: bool
-    api: ApiPort | None
-    probes: Mapping[str, bool]
-    """Node -> whether its port answers this one. An uncertain result is absent."""
-    was_isolated: bool = False
-    """Whether `isolate` cuts the node off, or did so within `AFTER_ISOLATION_MS`."""
-
-    def to_wire(self) -> DeviceState:
-        """The report in the fields of a device's state."""
-        api = self.api or ApiPort(0, False)
-        probes = " ".join(f"{node}={int(answers)}" for node, answers in self.probes.items())
-        return DeviceState(
-            MACHINE,
-            self.address,
-            self.is_ready,
-            sender=shortened(" ".join(self.hosts)),
-            cause=self.role,
-            detail=self.problem,
-            target=self.managed_address,
-            needs_action=self.has_handicap,
-            interval_ms=api.port,
-            is_direct=api.has_tls,
-            is_offline=self.was_isolated,
-            message=probes[:DEVICE_MESSAGE_BYTES_MAX],
-        )
-
-    @classmethod
-    def from_wire(cls, state: DeviceState) -> Machine | None:
-        """The inverse of `to_wire`; None for a report of another kind."""
-        if state.kind != MACHINE:
-            return None
-        api = ApiPort(state.interval_ms, state.is_direct)
-        probes = (it.partition("=") for it in state.message.split())
-        return cls(
-            address=state.name,
-            is_ready=state.is_configured,
-            hosts=tuple(state.sender.split()),
-            role=state.cause,
-            problem=state.detail,
-            managed_address=state.target,
-            has_handicap=state.needs_action,
-            api=api if 0 < api.port < 2**16 else None,
-            was_isolated=state.is_offline,
-            probes={node: result == "1" for node, _, result in probes if result},
-        )
 
 
 class Machines:
@@ -170,18 +105,18 @@ class Machines:
         return Machine(
             address=self.address,
             is_ready=checked.is_ready,
-            hosts=checked.hosts,
+            hosts=checked.hosts[:HOSTS_MAX],
             role=role,
             problem=problem,
             managed_address=asked.address,
             has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings),
             api=checked.api,
             was_isolated=now.mono_ms < self._isolation_until_ms,
-            probes={
-                node: failures == 0
+            probes=tuple(
+                (node, failures == 0)
                 for node, failures in self._failures.items()
                 if failures == 0 or failures >= PROBES_FAILED_MIN
-            },
+            )[:PROBES_MAX],
         )
 
     def running(self) -> dict[str, Machine]:

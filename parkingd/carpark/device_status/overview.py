@@ -14,13 +14,13 @@ from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import Report, ReportExchange
 from parkingd.carpark.device_status.listing import device_list
 from parkingd.carpark.device_status.quality import ReadingQuality
-from parkingd.carpark.device_status.states import CameraState
 from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.reports import CameraState
 
 
 class DeviceOverview:

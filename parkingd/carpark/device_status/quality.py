@@ -15,7 +15,8 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX
-from parkingd.protocol.wire.messages import ApproachSeen, Quality
+from parkingd.protocol.wire.messages import ApproachSeen
+from parkingd.protocol.wire.reports import Quality
 
 HOUR_MS: Final = 3_600_000
 HOURS: Final = 24

@@ -13,18 +13,17 @@ from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExch
 from parkingd.carpark.device_status.machines import (
     HOLDER,
     STANDBY,
-    Machine,
     Machines,
     count_machines,
     port_subject,
     with_role,
 )
 from parkingd.carpark.device_status.open_faults import OpenFaults
-from parkingd.carpark.device_status.states import CameraState
 from parkingd.carpark.health.risks import NO, UNKNOWN, Risk, mistake
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.reports import CameraState, Machine
 
 POSTED_MS: Final = 3_600_000
 """A node counts as a receiver of a camera if it got a message within this time before the camera's
@@ -46,7 +45,7 @@ class CameraRoutes:
         ports = self._machines.camera_ports()
         for node, machine in running.items():
             subject = port_subject(node)
-            answers = {it.probes[node] for it in running.values() if node in it.probes}
+            answers = {ok for it in running.values() for name, ok in it.probes if name == node}
             if True in answers:
                 self._faults.close(subject)
                 continue

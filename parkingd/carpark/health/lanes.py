@@ -13,8 +13,6 @@ from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.endpoints import barrier_name, gate_of_barrier
 from parkingd.carpark.device_status.exchange import Report, ReportExchange, by_device
-from parkingd.carpark.device_status.machines import Machine
-from parkingd.carpark.device_status.states import CameraState, EndpointState
 from parkingd.carpark.health.camera_routes import CameraRoutes
 from parkingd.carpark.health.openings import Culprit, Openings, lane_name
 from parkingd.carpark.health.readers import ALL, TAGGED, UNTAGGED, loss_of
@@ -25,6 +23,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.reports import CameraState, EndpointState, Machine
 
 _REASONS: Final = {
     "barrier": "its barrier does not open",

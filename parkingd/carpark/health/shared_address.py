@@ -9,7 +9,6 @@ from parkingd.carpark.device_status.machines import (
     HOLDER,
     STANDBY,
     UNABLE,
-    Machine,
     Machines,
     count_machines,
     with_role,
@@ -17,6 +16,7 @@ from parkingd.carpark.device_status.machines import (
 from parkingd.carpark.health.risks import NO, UNKNOWN, Risk, mistake
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.wire.reports import Machine
 
 _HINTS: Final = {
     "no_token": "Make a token for the cameras: `parkingd-ctl token add camera lane`.",

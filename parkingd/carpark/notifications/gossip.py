@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from typing import Final, Generic
 
 from parkingd.carpark.device_status.endpoints import OFFICE_SLOT
-from parkingd.carpark.device_status.exchange import Report, ReportExchange
-from parkingd.carpark.device_status.states import EmptySlot, StateT
+from parkingd.carpark.device_status.exchange import Report, ReportExchange, StateT
 from parkingd.core.lot.recipients import RECIPIENTS_MAX
 from parkingd.core.time.ids import Now
 from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX
+from parkingd.protocol.wire.reports import EmptySlot
 
 _WARNINGS_MAX: Final = 32
 _FREE_SLOTS: Final = range(CAMERA_REPORTS_MAX, OFFICE_SLOT)

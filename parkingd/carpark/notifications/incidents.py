@@ -24,7 +24,7 @@ from parkingd.carpark.notifications.timing import (
     RESTART_MS,
     Incident,
 )
-from parkingd.carpark.notifications.warning_reports import WarningReport, witness_tag
+from parkingd.carpark.notifications.warning_reports import is_critical, report_of, witness_tag
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.node_warnings import (
@@ -36,6 +36,7 @@ from parkingd.protocol.api.node_warnings import (
     worst_first,
 )
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.wire.reports import WarningReport
 
 REMINDER_MS: Final = DAY_MS
 """A critical warning is repeated after this time."""
@@ -117,7 +118,7 @@ class Incidents:
                 incident.delay_ms = _delay_ms(warning)
             if report.code in REPEATED_FAILURES:
                 incident.delay_ms = 0  # The drivers have already waited.
-            elif is_starting and not report.is_critical:
+            elif is_starting and not is_critical(report):
                 incident.delay_ms = RESTART_MS
             incident.note_active(age_ms, now_ms, is_alone=is_alone)
 
@@ -132,7 +133,7 @@ class Incidents:
         own_kinds = {*shared.warnings, *_DERIVED_FOR_ONE_NODE} - {WarningKind.NOTIFICATION_FAILED}
         for warning in worst_first(warnings):
             machine = shared.settings.name if warning.kind in own_kinds else ""
-            report = WarningReport.of(warning, machine)
+            report = report_of(warning, machine)
             if warning.is_minor or not warning.kind.notifies:
                 self._quiet.add(report.key)
             else:
@@ -155,7 +156,7 @@ class Incidents:
         return tuple(
             it
             for it in warnings
-            if (it.may_be_restart and not self.is_due(WarningReport.of(it).key))
+            if (it.may_be_restart and not self.is_due(report_of(it).key))
             or (it.remedy in remedies and it not in lanes)
         )
 
@@ -177,7 +178,7 @@ class Incidents:
         critical_remedies = {
             it.remedy
             for key, it in self.active.items()
-            if it.is_critical and self._known[key].lasted_ms >= QUIET_MS
+            if is_critical(it) and self._known[key].lasted_ms >= QUIET_MS
         }
         for key, report in self.active.items():
             incident = self._known[key]
@@ -191,7 +192,7 @@ class Incidents:
                     news.alarms.append(Alarm(report, entry, False, incident.is_flapping))
             elif not before.code:
                 news.corrections[key] = entry
-            elif report.is_critical and abs(time_ms - before.sent_ms) >= REMINDER_MS:
+            elif is_critical(report) and abs(time_ms - before.sent_ms) >= REMINDER_MS:
                 is_any_due = True
                 entry = entry._replace(began_ms=before.began_ms)
                 news.alarms.append(Alarm(report, entry, True, False))

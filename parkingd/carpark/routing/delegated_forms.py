@@ -19,6 +19,7 @@ from parkingd.protocol.api.commands import (
     RecordExit,
     Track,
 )
+from parkingd.protocol.api.other_plates import codes_of, with_code
 from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit, Failure, Outcome
 from parkingd.protocol.wire.checks import WALL_MS_MAX
 from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
@@ -91,6 +92,11 @@ def command_of(request: DelegatedRequest, sent_ms: int) -> LaneCommand:
 
 def answer_of(nonce: int, outcome: Outcome) -> DelegatedAnswer:
     """The message for the outcome of a lane request."""
+    answer = _to_wire(nonce, outcome)
+    return answer._replace(codes=codes_of((answer.hint, *answer.warnings)))
+
+
+def _to_wire(nonce: int, outcome: Outcome) -> DelegatedAnswer:
     if isinstance(outcome, Failure):
         return _failure_to_wire(nonce, outcome)
     if isinstance(outcome, Change):
@@ -105,6 +111,10 @@ def answer_of(nonce: int, outcome: Outcome) -> DelegatedAnswer:
 
 def outcome_of(message: DelegatedAnswer, command: LaneCommand) -> Outcome | None:
     """The outcome in this message; None if it does not fit the command."""
+    message = message._replace(
+        hint=with_code(message.hint, message.codes),
+        warnings=tuple(with_code(it, message.codes) for it in message.warnings),
+    )
     if message.answer == FAILED:
         return _failure_from_wire(message)
     if message.answer == CHANGED and isinstance(command, BackOut | LetIn | PulseGate):

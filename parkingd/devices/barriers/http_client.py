@@ -22,7 +22,8 @@ from parkingd.devices.barriers.authentication import Challenge, strongest_challe
 from parkingd.devices.barriers.connection import Connection, Connector
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.tls import fingerprint_of
-from parkingd.protocol.api.device_refusals import CERTIFICATE_OFFER, BarrierFault
+from parkingd.protocol.api.device_refusals import BarrierFault, certificate_offer
+from parkingd.protocol.wire.reports import Certificate
 
 BODY_BYTES_MAX: Final = 16 * 1024
 """The part of a response that is read. Devices confirm a command in less than 1 KiB."""
@@ -82,10 +83,10 @@ class HttpClient:
         unchecked = Connector(replace(relay, port=port, tls=True, verify=False, fingerprint=""))
         until_ms = not_after_ms - relay.handshake_ms + HANDSHAKE_MS
         with suppress(DeviceError), unchecked.connect(until_ms) as connection:
-            offer = CERTIFICATE_OFFER.format(port=port, fingerprint=fingerprint_of(connection.peer))
+            certificate = Certificate(port, fingerprint_of(connection.peer))
             if relay.tls:
-                return DeviceError(error.fault, f"{error}; {offer}")
-            return DeviceError(BarrierFault.NEEDS_TLS, offer)
+                return DeviceError(error.fault, certificate_offer(certificate, str(error)))
+            return DeviceError(BarrierFault.NEEDS_TLS, certificate_offer(certificate))
         return error
 
     def _authenticated(

@@ -1,11 +1,13 @@
 """Why a node refuses the message of a device, and why a barrier does not confirm a command. A
-released code keeps its meaning."""
+code keeps its meaning."""
 
 from __future__ import annotations
 
-import re
 from enum import Enum
 from typing import Final
+
+from parkingd.core.remarks import Coded
+from parkingd.protocol.wire.reports import Certificate
 
 CAMERA: Final = "camera"
 """A kind of device."""
@@ -103,17 +105,22 @@ class BarrierFault(Enum):
         self.text, self.hint = text, hint
 
 
-CERTIFICATE_OFFER: Final = 'port {port} has fingerprint = "{fingerprint}"'
-"""The end of the detail of `NEEDS_TLS` and `UNTRUSTED`, from which clients propose a table.
-It is the wire format in which released nodes report a certificate, so it cannot be reworded."""
-
 BARRIER_FAULTS: Final = {fault.code: fault for fault in BarrierFault}
 
+_OFFER: Final = "certificate_offer"
 
-def offered_certificate(detail: str) -> dict[str, str]:
-    """The ``port`` and the ``fingerprint`` of a `CERTIFICATE_OFFER`; empty if there is none."""
-    form = CERTIFICATE_OFFER.format(
-        port=r"(?P<port>\d+)", fingerprint="(?P<fingerprint>[0-9a-f]{64})"
-    )
-    found = re.search(f"{form}$", detail)
-    return found.groupdict() if found else {}
+
+def certificate_offer(certificate: Certificate, failure: str = "") -> str:
+    """The detail of `NEEDS_TLS` or `UNTRUSTED`, from which clients propose a table. It begins with
+    ``failure``, if there is one."""
+    port, fingerprint = certificate
+    offer = f'port {port} has fingerprint = "{fingerprint}"'
+    text = f"{failure}; {offer}" if failure else offer
+    return Coded(text, _OFFER, port=port, fingerprint=fingerprint)
+
+
+def certificate_in(detail: str) -> Certificate | None:
+    """The certificate of a `certificate_offer`; None for any other detail."""
+    if isinstance(detail, Coded) and detail.code == _OFFER:
+        return Certificate(int(detail.values["port"]), str(detail.values["fingerprint"]))
+    return None

@@ -13,6 +13,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.past import PastAnswer
 from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.wire.reports import ApiPort
 
 
 class Persisted(NamedTuple):
@@ -219,15 +220,6 @@ class KeepalivedAsked(NamedTuple):
     """The address that it manages; empty if it does not say."""
     problem: str
     """Why the node should not hold the address; empty if it should."""
-
-
-class ApiPort(NamedTuple):
-    """The port to which cameras post."""
-
-    port: int
-    has_tls: bool
-    host: str = ""
-    """The address at which it is probed."""
 
 
 class PortsProbed(NamedTuple):

@@ -1,90 +1,122 @@
 """The sentences that name another car than the one of the request.
 
 Responses to `enter`, `track` and `exit` go to lanes, which may not learn other plates. Such a
-response names another plate only in a sentence of this module, so `withhold` can remove it. The
-sentences also arrive from gate owners that run version 0.2.0, so their wording has to stay
-recognisable.
+response names another plate only in a sentence of this module. Each has a code, by which `withhold`
+replaces it. Formatting a sentence drops its code, so no other module may build on one.
+
+Between nodes the codes travel beside the sentences: the sender adds `codes_of`, and the receiver
+restores them with `with_code`. `previous_release` depends on the words.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from parkingd.core.remarks import Coded
-
-_COUNTED_AS: Final = re.compile(r"(?P<reading>\S+) counts as the listed plate (?P<listed>\S+)")
-_SAME_HOLDER: Final = re.compile(
-    r"counted as the same car as (?P<listed>\S+), which has the same holder as (?P<reading>\S+)"
+from parkingd.core.remarks import Coded, code_of
+from parkingd.protocol.wire.sentence_codes import (
+    COUNTED_AS,
+    JUST_READ,
+    LEFT_AS,
+    LIKE_DENIED,
+    LIKE_LISTED,
+    PERMIT_IN_USE,
+    SAME_CAR,
+    SAME_HOLDER,
+    VISITOR_OF_PERMIT,
+    SentenceCode,
 )
 
-_WITHHELD: Final = (
-    (_SAME_HOLDER, "counted as the same car as a tag or plate of the same holder"),
-    (
-        re.compile(r".* was just read at this gate\b.*"),
-        "a similar plate was just read at this gate",
-    ),
-    (re.compile(r"counted as the same car as .*"), "counted as the same car as the last one"),
-    (re.compile(r"if it left as [^,]*"), "if it left as a similar plate"),
-    (_COUNTED_AS, r"\1 counts as a similar listed plate"),
-    (re.compile(r"(\S+ is like) the (denied|listed) plates? .*"), r"\1 a \2 plate"),
-    (re.compile(r"the permit .* is in use: \S+ is inside"), "another car of the permit is inside"),
-)
+_FOR_LANES: Final = {
+    JUST_READ: "a similar plate was just read at this gate",
+    SAME_CAR: "counted as the same car as the last one",
+    SAME_HOLDER: "counted as the same car as a tag or plate of the same holder",
+    LEFT_AS: "if it left as a similar plate, `{command}`, then ask again",
+    COUNTED_AS: "{reading} counts as a similar listed plate",
+    LIKE_DENIED: "{reading} is like a denied plate",
+    LIKE_LISTED: "{reading} is like a listed plate",
+    PERMIT_IN_USE: "another car of the permit is inside",
+    VISITOR_OF_PERMIT: "another car of the permit is inside; admitted as a visitor",
+}
+"""What a lane gets instead of the sentence with each code."""
 
 
 def just_read(other: str) -> str:
     """The warning that this plate may be another reading of the same car."""
     return Coded(
         f"{other} was just read at this gate; if it is the same car: `parkingd-ctl remove {other}`",
-        "just_read",
+        JUST_READ,
         plate=other,
     )
 
 
 def same_car(other: str) -> str:
     """The warning that this reading counts as the car that was recorded under another plate."""
-    return f"counted as the same car as {other}"
+    return Coded(f"counted as the same car as {other}", SAME_CAR)
 
 
 def same_holder(reading: str, other: str) -> str:
     """The warning that the response is about this tag or plate of the reading's holder."""
-    return f"{same_car(other)}, which has the same holder as {reading}"
+    text = f"{same_car(other)}, which has the same holder as {reading}"
+    return Coded(text, SAME_HOLDER, plate=other, reading=reading)
 
 
 def left_as(other: str, command: str) -> str:
     """The hint that the car may have left under this plate; ``command`` assigns that exit to the
     car."""
-    return f"if it left as {other}, `{command}`, then ask again"
+    return Coded(f"if it left as {other}, `{command}`, then ask again", LEFT_AS, command=command)
 
 
 def counted_as(reading: str, plate: str) -> str:
     """The warning that the response is about this listed plate instead of the reading."""
-    return f"{reading} counts as the listed plate {plate}"
-
-
-def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
-    """The reading and the listed plate, if one of these warnings says that the first counts as the
-    second."""
-    matches = (_COUNTED_AS.fullmatch(it) or _SAME_HOLDER.fullmatch(it) for it in warnings)
-    found = next(filter(None, matches), None)
-    return None if found is None else (found["reading"], found["listed"])
+    text = f"{reading} counts as the listed plate {plate}"
+    return Coded(text, COUNTED_AS, plate=plate, reading=reading)
 
 
 def is_like(reading: str, plates: Sequence[str], *, are_denied: bool) -> str:
     """The warning that the car may have one of these listed plates."""
     what = f"{'denied' if are_denied else 'listed'} {'plate' if len(plates) == 1 else 'plates'}"
-    return f"{reading} is like the {what} {', '.join(plates)}"
+    text = f"{reading} is like the {what} {', '.join(plates)}"
+    return Coded(text, LIKE_DENIED if are_denied else LIKE_LISTED, reading=reading)
 
 
 def permit_in_use(permit: str, other: str) -> str:
     """Why the permit does not apply to this car. A permit may be named after a plate."""
-    return f"the permit {permit} is in use: {other} is inside"
+    return Coded(f"the permit {permit} is in use: {other} is inside", PERMIT_IN_USE)
+
+
+def admitted_as_visitor(why: str) -> str:
+    """The warning that the car has come in without its rights. ``why`` may be `permit_in_use`."""
+    text = f"{why}; admitted as a visitor"
+    return Coded(text, VISITOR_OF_PERMIT) if code_of(why) == PERMIT_IN_USE else text
+
+
+def codes_of(sentences: Iterable[str]) -> tuple[SentenceCode, ...]:
+    """The codes of those sentences that name another plate."""
+    return tuple(
+        SentenceCode(it, it.code, **{name: str(value) for name, value in it.values.items()})
+        for it in sentences
+        if isinstance(it, Coded) and it.code in _FOR_LANES
+    )
+
+
+def with_code(sentence: str, codes: Iterable[SentenceCode]) -> str:
+    """A sentence of another node, with its code if one of these belongs to it."""
+    for it in codes:
+        if it.sentence == sentence:
+            values = {"plate": it.plate, "reading": it.reading, "command": it.command}
+            return Coded(sentence, it.code, **{name: text for name, text in values.items() if text})
+    return sentence
+
+
+def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
+    """The reading and the listed plate, if one of these warnings says that the first counts as the
+    second."""
+    matches = (it for it in codes_of(warnings) if it.code in (COUNTED_AS, SAME_HOLDER))
+    return next(((it.reading, it.plate) for it in matches), None)
 
 
 def withhold(text: str) -> str:
     """The text without the plate of another car."""
-    for pattern, replacement in _WITHHELD:
-        if found := pattern.match(text):
-            return found.expand(replacement) + text[found.end() :]
-    return text
+    codes = codes_of([text])
+    return _FOR_LANES[codes[0].code].format_map(codes[0]._asdict()) if codes else text

@@ -148,13 +148,14 @@ class DamageRepair:
             return True
         self._refused.add(sender.name)
         if sender.link is not None:
-            self._shared.outbox.send(sender.link, SnapshotAbort(request.nonce, INCOMPLETE))
+            abort = SnapshotAbort(request.nonce, INCOMPLETE, is_incomplete=True)
+            self._shared.outbox.send(sender.link, abort)
         return False
 
     def on_abort(self, sender: Sender, abort: SnapshotAbort) -> None:
         """Remember that this member has lost records too, if that is why it has refused a
         snapshot."""
-        if abort.reason == INCOMPLETE:
+        if abort.is_incomplete:
             self._incomplete.add(sender.name)
 
     def on_snapshot_ended(self, member: Member | None) -> None:

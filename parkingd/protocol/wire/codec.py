@@ -34,7 +34,7 @@ from parkingd.protocol.values.limits import (
     EVENT_BYTES_MAX,
     FRAME_BYTES_MAX,
 )
-from parkingd.protocol.wire import checks
+from parkingd.protocol.wire import checks, previous_release
 from parkingd.protocol.wire.event_arrays import event_fields, event_of
 from parkingd.protocol.wire.message_arrays import (
     KIND_DELTA,
@@ -176,7 +176,7 @@ def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
         checks.name(name),
         checks.replica_id(replica),
         checks.integer(incarnation, 0, checks.INCARNATION_MAX, "incarnation"),
-        layout.unpack(body, 0),
+        previous_release.with_codes(layout.unpack(body, 0)),
     )
 
 

@@ -21,7 +21,7 @@ from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.time.causal import Span
 from parkingd.core.time.ids import REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
 from parkingd.errors import WireError
-from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
+from parkingd.protocol.values.limits import NAME_LENGTH_MAX, TEXT_LENGTH_MAX
 from parkingd.protocol.wire import checks
 
 Fields: TypeAlias = tuple[object, ...]
@@ -58,7 +58,7 @@ def layout(cls: type[T], required: int, /, **types: FieldType) -> Layout[T]:
     readers = [it.read for it in types.values()]
     writers = [(index, it.write) for index, it in enumerate(types.values()) if it.write]
     last = len(names) - 1
-    keeps_later = types[names[last]] is LATER
+    keeps_later = LATER in types.values()
 
     def pack(value: T, origin: ReplicaId) -> Fields:
         items = list(value) if isinstance(value, tuple) else [getattr(value, it) for it in names]
@@ -118,6 +118,11 @@ def shortened(prose: str) -> str:
     return prose if len(prose) <= TEXT_LENGTH_MAX else prose[: TEXT_LENGTH_MAX - 3] + "..."
 
 
+def within_bytes(prose: str, bytes_max: int) -> str:
+    """The start of the text that takes at most so many bytes in UTF-8."""
+    return prose.encode(errors="replace")[:bytes_max].decode(errors="ignore")
+
+
 def binary(length: int) -> FieldType:
     """Exactly ``length`` bytes."""
     return FieldType(lambda item, _: checks.binary(item, length, "binary"))
@@ -139,6 +144,14 @@ def array(
     return checked(
         lambda items: tuple(map(read, checks.array(items, length_max, "array"))),
         None if write is None else lambda values: tuple(map(write, values)),
+    )
+
+
+def rows(inner: Layout[T], length_max: int) -> FieldType:
+    """At most ``length_max`` arrays with a layout of their own."""
+    row = nested(inner)
+    return array(
+        lambda item: row.read(item, 0), length_max, lambda it: inner.pack(cast("T", it), 0)
     )
 
 
@@ -203,9 +216,12 @@ BOOLEAN: Final = FieldType(lambda item, _: checks.boolean(item, "boolean"))
 SEQ: Final = integer(0, SEQ_MAX)
 WALL_MS: Final = integer(0, checks.WALL_MS_MAX)
 INCARNATION: Final = integer(0, checks.INCARNATION_MAX)
+NONCE: Final = integer(0, checks.NONCE_MAX)
 TEXT: Final = text(TEXT_LENGTH_MAX)
 PROSE: Final = FieldType(TEXT.read, lambda value, _: shortened(cast("str", value)))
 """A text for people that may list any number of things. The sender shortens it to fit."""
+CODE: Final = text(NAME_LENGTH_MAX)
+NAME: Final = checked(checks.name)
 GROUP: Final = text(GROUP_LENGTH_MAX)
 LOT: Final = binary(16)
 REQUEST: Final = binary(REQUEST_ID_BYTES)

@@ -10,20 +10,16 @@ from __future__ import annotations
 from typing import Final
 
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
-from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
     BEATS_EVERY_MAX,
     CHUNK_BYTES_MAX,
-    DEVICE_MESSAGE_BYTES_MAX,
-    DEVICE_REPORTS_MAX,
     DISPUTES_MAX,
     EARLY_MAX,
     GATES_MAX,
     HELLO_PEERS_MAX,
     HOPS_MAX,
-    NAME_LENGTH_MAX,
     OPENED_REQUESTS_MAX,
     PAYLOAD_BYTES_MAX,
     RAW_LENGTH_MAX,
@@ -32,13 +28,16 @@ from parkingd.protocol.values.limits import (
     SUSPICIONS_MAX,
     WATCHERS_MAX,
 )
-from parkingd.protocol.wire import checks, messages, past_arrays
+from parkingd.protocol.wire import checks, messages, past_arrays, previous_release
 from parkingd.protocol.wire import part_arrays as parts
 from parkingd.protocol.wire.layout import (
     BOOLEAN,
+    CODE,
     GROUP,
     INCARNATION,
     LOT,
+    NAME,
+    NONCE,
     PROSE,
     REQUEST,
     SEQ,
@@ -53,10 +52,14 @@ from parkingd.protocol.wire.layout import (
     nested,
     optional,
     pairs,
+    rows,
     shortened,
     table,
     text,
 )
+from parkingd.protocol.wire.part_arrays import PORT
+from parkingd.protocol.wire.report_arrays import SLOT, STATE, report_layout
+from parkingd.protocol.wire.sentence_codes import SentenceCode
 
 REMAINING_MS_MAX: Final = 24 * 3600 * 1000
 WARNINGS_MAX: Final = 16
@@ -67,11 +70,8 @@ KIND_SNAPSHOT_HEADER: Final = 10
 KIND_SNAPSHOT_CHUNK: Final = 11
 KIND_PAST_PAGE: Final = 33
 
-NONCE: Final = integer(0, checks.NONCE_MAX)
 CHUNK_COUNT: Final = integer(0, 2**20)
 RECORD_COUNT: Final = integer(0, 2**40)
-CODE: Final = text(NAME_LENGTH_MAX)
-PORT: Final = checked(parts.port)
 STATE_CHECKSUM: Final = checked(parts.checksum)
 LIST_CHECKSUM: Final = optional(integer(0, CHECKSUM_MODULUS - 1))
 OWNER: Final = checked(parts.owner)
@@ -81,15 +81,12 @@ WARNINGS: Final = array(lambda item: checks.text(item, "warning"), WARNINGS_MAX,
 GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
 PASSAGE: Final = optional(checked(parts.passage))
 RUNS: Final = array(parts.run, REPLICAS_MAX)
-NAME: Final = checked(checks.name)
 GATE: Final = checked(parts.gate)
 SUSPICIONS: Final = table(
     (NAME, INCARNATION, SEQ, BOOLEAN), messages.Suspicion._make, SUSPICIONS_MAX
 )
 SIGHTINGS: Final = table((NAME, INCARNATION, SEQ, SEQ), messages.Sighting._make, SIGHTINGS_MAX)
-SLOT: Final = integer(0, DEVICE_REPORTS_MAX - 1)
 MONO_MS: Final = integer(-(2**50), 2**50)
-IGNORED_CAUSES_MAX: Final = 32
 
 APPROACH: Final = layout(
     messages.Approach, 7,
@@ -98,31 +95,12 @@ APPROACH: Final = layout(
     is_assumed=BOOLEAN, key=TEXT, denial=CODE, is_recorded=BOOLEAN, closes_ms=optional(MONO_MS),
     tries=SEQ, pause_ms_min=MONO_MS, pause_ms_max=MONO_MS,
 )  # fmt: skip
-QUALITY: Final = layout(
-    messages.Quality,
-    0,
-    cars=SEQ,
-    unreadable=SEQ,
-    exits=SEQ,
-    unmatched=SEQ,
-    worse=CODE,
-    reads_well=BOOLEAN,
-)
-CAMERA_PLACE: Final = layout(
-    CameraPlace, 4, gate=SEQ, admits=BOOLEAN, lets_out=BOOLEAN, uses_broker=BOOLEAN, reader=CODE
-)
-DEVICE_STATE: Final = layout(
-    messages.DeviceState, 3,
-    kind=CODE, name=CODE, is_configured=BOOLEAN, heard_ms=WALL_MS, sender=PROSE,
-    accepted_ms=WALL_MS, heartbeat_ms=WALL_MS, interval_ms=WALL_MS,
-    clock_offset_ms=optional(integer(-checks.TIME_MAX, checks.TIME_MAX)), car_ms=WALL_MS,
-    plate=PROSE, message=text(DEVICE_MESSAGE_BYTES_MAX), refused_ms=WALL_MS, cause=CODE,
-    detail=PROSE, refused_sender=PROSE, has_token=BOOLEAN, is_open=BOOLEAN, needs_action=BOOLEAN,
-    ignored=table((CODE, SEQ, WALL_MS), messages.Ignored._make, IGNORED_CAUSES_MAX),
-    quality=nested(QUALITY), is_offline=BOOLEAN, target=PROSE, is_direct=BOOLEAN,
-    accepted_sender=PROSE, refusals=SEQ, first_without_heartbeat_ms=WALL_MS,
-    place=nested(CAMERA_PLACE),
+SENTENCE_CODE: Final = layout(
+    SentenceCode, 2,
+    sentence=PROSE, code=CODE, plate=text(RAW_LENGTH_MAX), reading=text(RAW_LENGTH_MAX),
+    command=TEXT,
 )  # fmt: skip
+CODES: Final = rows(SENTENCE_CODE, WARNINGS_MAX + 1)
 
 LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     1: layout(
@@ -181,13 +159,13 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.SnapshotTrailer, 4,
         nonce=NONCE, chunks=CHUNK_COUNT, records=RECORD_COUNT, checksum=STATE_CHECKSUM,
     ),
-    14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=PROSE),
+    14: layout(messages.SnapshotAbort, 2, nonce=NONCE, reason=PROSE, is_incomplete=BOOLEAN),
     15: layout(messages.RootQuery, 1, nonce=NONCE),
     16: layout(
         messages.RootAnswer, 3, nonce=NONCE, checksum=STATE_CHECKSUM, context=CONTEXT,
         list_checksum=LIST_CHECKSUM,
     ),
-    # Only version 0.1.0 sent the kind 17. Do not reuse it.
+    # The kind 17 is retired.
     18: layout(
         messages.EnterAsk, 8,
         nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=GATE, request=REQUEST,
@@ -201,7 +179,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.EnterAnswer, 10,
         nonce=NONCE, answer=CODE, reason=CODE, epoch=SEQ, owner=OWNER, incarnation=INCARNATION,
         free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
-        warnings=WARNINGS, group=GROUP, plate=TEXT,
+        warnings=WARNINGS, group=GROUP, plate=TEXT, codes=CODES,
     ),
     20: layout(
         messages.Unreachable, 3,
@@ -229,13 +207,9 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         dot=optional(checked(parts.last_dot)), time_ms=optional(WALL_MS), reason=CODE, detail=PROSE,
         hint=PROSE, epoch=optional(SEQ), owner=optional(OWNER),
         free=optional(integer(-SEQ_MAX, SEQ_MAX)), fence=optional(checked(parts.fencing_token)),
-        group=GROUP,
+        group=GROUP, codes=CODES,
     ),
-    25: layout(
-        messages.DeviceReport, 6,
-        node=NAME, replica=checked(checks.replica_id), incarnation=INCARNATION, slot=SLOT,
-        version=SEQ, state=nested(DEVICE_STATE), quiet_ms=WALL_MS, erasures=NONCE,
-    ),
+    25: previous_release.REPORT,
     26: layout(messages.DeviceAck, 4, node=NAME, slot=SLOT, incarnation=INCARNATION, version=SEQ),
     27: layout(
         messages.Opening, 4,
@@ -270,6 +244,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         gate=GATE, request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS, plate=TEXT,
         is_entry=BOOLEAN,
     ),
+    38: report_layout(messages.DeviceReport, STATE),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}

@@ -45,6 +45,9 @@ def port(value: object) -> int:
     return checks.integer(value, 0, PORT_MAX, "port")
 
 
+PORT: Final = checked(port)
+
+
 def checksum(value: object) -> bytes:
     """The hash of a state."""
     if type(value) is bytes and 1 <= len(value) <= CHECKSUM_BYTES_MAX:

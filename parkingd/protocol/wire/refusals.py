@@ -14,7 +14,7 @@ class NameTaken(NamedTuple):
     context: ContextWire
     """The causal context of the node that refuses."""
     is_holder_heard: bool | None
-    """Whether the holder has been heard since the first refusal; None from versions up to 0.2.0."""
+    """Whether the holder has been heard since the first refusal; None if that is unknown."""
     is_for_newcomer: bool
     """The sender has the same name, and has judged a hello that was not `Hello.is_welcomed`."""
 

@@ -8,11 +8,12 @@ from random import Random
 
 import pytest
 
-from parkingd.carpark.notifications.arrivals import Arrival, WatchedArrivals
+from parkingd.carpark.notifications.arrivals import WatchedArrivals
 from parkingd.client.operations.export import export_list
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.office import search_item
+from parkingd.protocol.wire.reports import Arrival
 from tests.sim.models.entrances import Entrances
 from tests.sim.models.ticket_reference import LAST_DAY, Calendar
 from tests.support.ruled_lots import lot_with

@@ -40,11 +40,14 @@ from parkingd.protocol.values.limits import (
     TEXT_LENGTH_MAX,
 )
 from parkingd.protocol.values.lines import Occurrence
+from parkingd.protocol.values.sent_drivers import SentDrivers
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire import reports
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
 from parkingd.protocol.wire.event_arrays import KIND_MAX, LAYOUTS
 from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
+from parkingd.protocol.wire.sentence_codes import SentenceCode
 
 NAME_LETTERS = string.ascii_letters + string.digits
 
@@ -337,6 +340,45 @@ past_parts = every_field(
 )
 
 
+flags = st.booleans()
+states: st.SearchStrategy[reports.State] = st.one_of(
+    st.just(reports.EmptySlot()),
+    every_field(reports.UnknownState, st.integers(100, 255)),
+    every_field(
+        reports.CameraState,
+        *(names, flags, walls, texts, walls, walls, walls),
+        *(st.none() | st.integers(-(2**50), 2**50), walls, texts, texts),
+        *(walls, names, texts, texts, flags, flags, flags),
+        up_to(3, every_field(reports.Ignored, names, numbers, walls)),
+        every_field(reports.Quality, *[numbers] * 4, names, flags),
+        *(flags, texts, flags, texts, numbers, walls),
+        every_field(CameraPlace, numbers, *[flags] * 3, st.sampled_from(["", "tag"])),
+    ),
+    every_field(
+        reports.EndpointState,
+        *(names, flags, flags, walls, walls, codes, texts, flags),
+        st.none() | every_field(reports.Certificate, ports, texts),
+    ),
+    every_field(reports.OfficeAddress, texts),
+    every_field(
+        reports.Machine,
+        *(codes, flags, up_to(3, texts), codes, texts, texts, flags),
+        st.none() | every_field(reports.ApiPort, ports, flags, texts),
+        *(up_to(3, st.tuples(names, flags)), flags),
+    ),
+    every_field(reports.WarningReport, codes, texts, texts, codes, texts, up_to(3, names)),
+    every_field(reports.Arrival, texts, flags, texts, walls, walls, texts),
+    every_field(
+        reports.WaitingDriver, numbers, texts, texts, codes, flags, walls, walls, flags, walls
+    ),
+    every_field(
+        reports.Delivery,
+        *(codes, walls, walls, walls, texts, flags, walls, *[flags] * 4),
+        every_field(SentDrivers, up_to(3, st.tuples(numbers, walls))),
+    ),
+)
+sentence_codes = up_to(3, every_field(SentenceCode, texts, codes, codes, codes, texts))
+
 messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.Hello: every_field(
         msg.Hello,
@@ -390,16 +432,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.DeviceReport: every_field(
         msg.DeviceReport,
         *(names, replicas, incarnations, st.integers(0, 1_023), numbers),
-        every_field(
-            msg.DeviceState,
-            *(names, names, st.booleans(), walls, texts, walls, walls, walls),
-            *(st.none() | st.integers(-(2**50), 2**50), walls, texts, texts),
-            *(walls, names, texts, texts, st.booleans(), st.booleans(), st.booleans()),
-            up_to(3, every_field(msg.Ignored, names, numbers, walls)),
-            every_field(msg.Quality, *[numbers] * 4, names, st.booleans()),
-            *(st.booleans(), texts, st.booleans(), texts, numbers, walls),
-            every_field(CameraPlace, numbers, *[st.booleans()] * 3, st.sampled_from(["", "tag"])),
-        ),
+        states,
         *(walls, nonces),
     ),
     msg.DeviceAck: every_field(msg.DeviceAck, names, st.integers(0, 1_023), incarnations, numbers),
@@ -510,6 +543,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | free_spaces,
         fences,
         st.text(max_size=GROUP_LENGTH_MAX),
+        sentence_codes,
     ),
     msg.EnterAnswer: every_field(
         msg.EnterAnswer,
@@ -525,6 +559,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.lists(texts, max_size=3).map(tuple),
         st.text(max_size=GROUP_LENGTH_MAX),
         texts,
+        sentence_codes,
     ),
     msg.Goodbye: every_field(msg.Goodbye, numbers),
     msg.Delta: every_field(msg.Delta, runs),
@@ -576,7 +611,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.SnapshotTrailer: every_field(
         msg.SnapshotTrailer, nonces, below(2**20), below(2**40), state_checksums
     ),
-    msg.SnapshotAbort: every_field(msg.SnapshotAbort, nonces, texts),
+    msg.SnapshotAbort: every_field(msg.SnapshotAbort, nonces, texts, flags),
     msg.RootQuery: every_field(msg.RootQuery, nonces),
     msg.RootAnswer: every_field(msg.RootAnswer, nonces, state_checksums, contexts, list_checksums),
 }

@@ -21,6 +21,7 @@ from parkingd.protocol.values.limits import (
     REPLICAS_MAX,
 )
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire import previous_release
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
 from parkingd.protocol.wire.message_arrays import KIND_OF, LAYOUTS
 from tests.sim.properties.strategies import (
@@ -68,7 +69,8 @@ def accepted_or_refused(frame: bytes) -> None:
 
 
 def test_every_message_class_has_a_unique_kind_and_a_strategy() -> None:
-    assert set(KIND_OF) == set(get_args(msg.Message)) == set(messages)
+    current = set(KIND_OF) - {previous_release.DeviceReport}
+    assert current == set(get_args(msg.Message)) == set(messages)
     assert len(set(KIND_OF.values())) == len(KIND_OF)
 
 

@@ -1,8 +1,8 @@
 """Golden bytes of wire version 1, whose meaning must never change.
 
 ``tests/support/golden/wire-1.txt`` holds one line per kind: its label and its bytes in hex. Lines
-are only ever added. If a line no longer decodes to the value below, rolling upgrades and the
-databases of earlier releases break.
+are only ever added. If a line no longer decodes to the value below, rolling upgrades and
+stored data break.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import pytest
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import Listed, UnknownRecord
 from parkingd.core.events.terms import NO_TERMS
-from parkingd.protocol.wire import codec
+from parkingd.protocol.wire import codec, reports
 from parkingd.protocol.wire import messages as msg
 from tests import ROOT
 from tests.sim.properties.strategies import pack_record
@@ -30,6 +30,7 @@ from tests.sim.properties.wire_samples import (
     OTHER,
     PLAIN_STAY,
     REPLICA,
+    STATES,
     STAY,
     TERMS,
     TIME,
@@ -84,6 +85,7 @@ def current_lines() -> dict[str, bytes]:
 def test_every_kind_has_a_golden_line() -> None:
     assert {type(message) for message in MESSAGES} == set(get_args(msg.Message))
     assert {type(body) for body in BODIES} == set(get_args(ev.Body))
+    assert {*map(type, STATES), reports.UnknownState} == set(get_args(reports.State))
     assert set(current_lines()) <= set(golden_lines())
 
 

@@ -4,7 +4,6 @@ refuses a value that the layout accepts."""
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import reduce
 from typing import Any
 
 import pytest
@@ -14,7 +13,14 @@ from parkingd.core.events.records import Listed
 from parkingd.core.events.terms import Booking
 from parkingd.protocol.identity.handover import ITEMS_MAX
 from parkingd.protocol.values import limits
-from parkingd.protocol.wire import codec, event_arrays, message_arrays
+from parkingd.protocol.wire import (
+    codec,
+    event_arrays,
+    message_arrays,
+    previous_release,
+    report_arrays,
+    reports,
+)
 from parkingd.protocol.wire import messages as msg
 from tests.sim.properties import wire_samples as samples
 from tests.sim.properties.largest_values import (
@@ -30,14 +36,19 @@ from tests.sim.properties.wire_samples import CAUSE, CONTEXT, LOT, OTHER, WALL_M
 
 pytestmark = pytest.mark.slow
 
-LAYOUTS = {it.cls: it for table in (message_arrays, event_arrays) for it in table.LAYOUTS.values()}
+LAYOUTS = {
+    it.cls: it
+    for table in (message_arrays, event_arrays, report_arrays)
+    for it in table.LAYOUTS.values()
+    if it is not previous_release.REPORT  # It cuts long texts, and has tests of its own.
+}
 
 SAMPLES = (
     *samples.MESSAGES,
     *samples.LATER.values(),
+    *samples.STATES,
     *samples.BODIES,
     *samples.LATER_BODIES.values(),
-    msg.DeviceReport("gary", 1, 3, 8, 5, msg.DeviceState("camera", "a", True, clock_offset_ms=1)),
     msg.ApproachSeen(msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5, rear_passage=LOT), 8, WALL_MS),
     msg.Pull(12, LOT, CONTEXT, CONTEXT, None),
     ev.Correction("AB12", (), "AB13", 1, CAUSE, CAUSE, WALL_MS, "ab 13"),
@@ -60,7 +71,10 @@ context share `INTERVALS_TOTAL_MAX`."""
 
 
 def sent_and_received(value: Any) -> Any:
-    """The message or the body of an event, after its way to another node."""
+    """The message, the body of an event or the content of a report, after its way to another
+    node."""
+    if isinstance(value, reports.State):
+        return sent_and_received(msg.DeviceReport("gary", 1, 3, 8, 5, value)).state
     if type(value) not in message_arrays.KIND_OF:
         packed = codec.pack_event(ev.Event(1, 1, 1, value))
         return codec.unpack_event_untrusted(1, 1, packed).body
@@ -81,8 +95,10 @@ def fields_of(cls: type) -> Iterator[tuple[Any, Path]]:
 
 def all_at_largest(cls: type) -> Any:
     """A value of this class whose fields are all at their largest. The arrays grow last."""
-    fields = [(sample, path) for sample, path in fields_of(cls) if len(path) == 1]
-    value = reduce(lambda it, new: replaced(it, new[1], value_at(*new)), fields, fields[0][0])
+    value = next(it for it in SAMPLES if type(it) is cls)
+    for sample, path in fields_of(cls):
+        if len(path) == 1:
+            value = replaced(value, path, value_at(sample, path))
     for path in sorted(filled_paths(value), key=lambda it: type(value_at(value, it)) is tuple):
         value = largest(LAYOUTS[cls], value, path)
     return value

@@ -5,12 +5,15 @@ from __future__ import annotations
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import RequestEffect, Stay, StayExtra, Tombstone
 from parkingd.core.events.terms import Terms
+from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.hybrid import from_ms
 from parkingd.protocol.values import past as past
 from parkingd.protocol.values.lines import Occurrence
-from parkingd.protocol.wire import codec
+from parkingd.protocol.values.sent_drivers import SentDrivers
+from parkingd.protocol.wire import codec, reports
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire.sentence_codes import SentenceCode
 
 REPLICA = 0x1122334455667788
 OTHER = 0x99AABBCCDDEEFF00
@@ -23,6 +26,40 @@ CONTEXT = ((REPLICA, 300, ((303, 303), (310, 320))), (OTHER, 0, ()))
 RUNS = (msg.Run(REPLICA, 7, (b"one", b"two")), msg.Run(OTHER, 1, (b"three",)))
 DENIAL = Occurrence(0, WALL_MS, "denied", "AB1", 2, "gary", REPLICA, -9, "full", CAUSE, (("a", 1),))
 COUNTS = past.QuarterCounts(3, -1, 1, ((2, 1, 2, 1, 2, 600),), True, (WALL_MS, -2, 0))
+CAMERA = reports.CameraState("north", True, WALL_MS, "::1")
+STATES: tuple[reports.State, ...] = (
+    reports.EmptySlot(),
+    CAMERA._replace(
+        clock_offset_ms=-3,
+        ignored=(reports.Ignored("parked", 2, WALL_MS),),
+        quality=reports.Quality(9, 1, 8, 2, "unmatched"),
+        place=CameraPlace(2, True),
+    ),
+    reports.EndpointState(
+        "gates.1.barrier",
+        True,
+        False,
+        20,
+        10,
+        "needs_tls",
+        "why",
+        True,
+        reports.Certificate(443, "ab"),
+    ),
+    reports.OfficeAddress("https://a/"),
+    reports.Machine(
+        *("shared", True, ("h1", "h2"), "unable", "why", "other", False),
+        *(reports.ApiPort(9745, True), (("b", True), ("c", False)), True),
+    ),
+    reports.WarningReport("key", "Down", "Look", "lane_down", "up", ("AAAA", "BBBB")),
+    reports.Arrival("AB1", True, "North", 10, 20, "A81"),
+    reports.WaitingDriver(2, "AB1", "AB?", "misread", True, 30, 10, False, 40),
+    reports.Delivery(
+        "hash", 1, 2, 3, "error", True, 4, False, True, False, True, SentDrivers(((2, 5),))
+    ),
+)
+"""The content of a report of each kind."""
+CODES = (SentenceCode("a hint", "left_as", "AB12", "A812", "a command"),)
 MESSAGES: tuple[msg.Message, ...] = (
     msg.Hello(
         True,
@@ -42,9 +79,7 @@ MESSAGES: tuple[msg.Message, ...] = (
     ),
     msg.Handover(16, LOT, b"records", (b"small",), WALL_MS, TIME),
     msg.HandoverAck(16),
-    msg.DeviceReport(
-        "gary", REPLICA, 3, 8, 5, msg.DeviceState("camera", "north", True, WALL_MS, "::1"), 40, 9
-    ),
+    msg.DeviceReport("gary", REPLICA, 3, 8, 5, CAMERA, 40, 9),
     msg.DeviceAck("gary", 8, 3, 5),
     msg.Opening(2, CAUSE, WALL_MS, 40, True, True, True),
     msg.Opened(2, (CAUSE,), WALL_MS, 7, True),
@@ -132,16 +167,15 @@ LATER: dict[str, msg.Message] = {
     "message/DelegatedRequest/partial": msg.DelegatedRequest(
         16, "enter", "NOPLATE", 3, CAUSE, 4_900, WALL_MS, partial="AB1?"
     ),
-    "message/DeviceReport/quality": msg.DeviceReport(
-        *("gary", REPLICA, 3, 8, 5),
-        msg.DeviceState(
-            "camera",
-            "north",
-            True,
-            ignored=(msg.Ignored("parked", 2, WALL_MS),),
-            quality=msg.Quality(9, 1, 8, 2, "unmatched"),
-        ),
+    **{
+        f"message/DeviceReport/{type(it).__name__}": msg.DeviceReport("gary", REPLICA, 3, 8, 5, it)
+        for it in STATES
+    },
+    "message/EnterAnswer/codes": msg.EnterAnswer(
+        15, "denied", "already_inside", 4, "hoek", WALL_MS, 7, hint="a hint", codes=CODES
     ),
+    "message/DelegatedAnswer/codes": msg.DelegatedAnswer(16, "enter", hint="a hint", codes=CODES),
+    "message/SnapshotAbort/incomplete": msg.SnapshotAbort(13, "gone", is_incomplete=True),
     "message/ApproachSeen/announced": msg.ApproachSeen(
         msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5), 8, WALL_MS, announced="north"
     ),

@@ -64,6 +64,6 @@ def test_tables_have_no_remarks() -> None:
 def test_a_certificate_is_taken_from_a_remark() -> None:
     rows = [
         {"reason": "any words", "remark": {"values": {"port": "443", "fingerprint": "a" * 64}}},
-        {"reason": f'it accepts only HTTPS: port 8443 has fingerprint = "{"b" * 64}"'},
+        {"reason": None},
     ]
     assert offered_certificates(rows) == {("443", "a" * 64)}

@@ -79,7 +79,7 @@ def test_the_removed_devices_include_those_of_a_gate_that_stays():
     assert answer.removed == ("gates.1.barrier", "mqtt")
 
 
-@pytest.mark.parametrize("was_stored", [False, True], ids=["new", "stored by 0.4.0"])
+@pytest.mark.parametrize("was_stored", [False, True], ids=["new", "stored"])
 @pytest.mark.parametrize(
     "keys",
     [

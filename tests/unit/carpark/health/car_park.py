@@ -22,8 +22,9 @@ from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import Leave, SetRule, Track
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault, Cause
 from parkingd.protocol.api.effects import Notify, Pulse
-from parkingd.protocol.api.facts import ApiPort, Content
+from parkingd.protocol.api.facts import Content
 from parkingd.protocol.api.notify_commands import AddRecipient
+from parkingd.protocol.wire.reports import ApiPort
 from tests.support.checkpoint import Checkpoint
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status

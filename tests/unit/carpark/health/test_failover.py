@@ -9,7 +9,6 @@ from parkingd.carpark.health.site import SETTLE_MS
 from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault
 from parkingd.protocol.api.facts import (
-    ApiPort,
     BarrierAnswered,
     Content,
     DeviceContact,
@@ -20,6 +19,7 @@ from parkingd.protocol.api.facts import (
     MachineChecked,
     PortsProbed,
 )
+from parkingd.protocol.wire.reports import ApiPort
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status
 from tests.unit.carpark.device_status.settings import apply

@@ -6,16 +6,16 @@ from random import Random
 
 import pytest
 
-from parkingd.carpark.notifications.channel import BURST, Delivery
-from parkingd.carpark.notifications.sent_drivers import SentDrivers
-from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX, WAITING
+from parkingd.carpark.notifications.channel import BURST
+from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX
 from parkingd.core.lot.recipients import NOTIFY, recipients_in
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified, OfficeOpened
 from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.wire.layout import shortened
+from parkingd.protocol.values.sent_drivers import MARKS_MAX, SentDrivers
 from parkingd.protocol.wire.messages import DeviceReport, Opened
+from parkingd.protocol.wire.reports import WaitingDriver
 from tests.unit.carpark.lanes.site import IN, OUT, STREET, YARD, Site
 from tests.unit.carpark.notifications.requests import adding, do
 
@@ -170,7 +170,7 @@ def test_two_drivers_of_one_gate_cause_a_message_each(after_s) -> None:
     site.read(IN, MISREAD, after_s)
     assert len(site.within(40)) == 2
     for box in site.boxes:
-        reports = {it.state for it in box.has_sent(DeviceReport) if it.state.kind == WAITING}
+        reports = {it.state for it in box.has_sent(DeviceReport) if type(it.state) is WaitingDriver}
         assert len(reports) <= 2, "a report that would count as a copy is not sent"
 
 
@@ -377,9 +377,9 @@ def test_a_sent_driver_hides_none_at_another_gate_and_stays_sent_among_many_gate
     sent = SentDrivers.merged([(1, now_ms), (2, now_ms + 1)], now_ms)
     assert [sent.covers(gate, now_ms - 500) for gate in (1, 2, 3)] == [True, False, False]
     marks = [(gate, now_ms - gate) for gate in range(970, 1_001)]
-    text = SentDrivers.merged(marks, now_ms).text
-    assert shortened(text) == text
-    assert all(SentDrivers.parsed(text).covers(*it) for it in marks)
+    sent = SentDrivers.merged(marks, now_ms)
+    assert len(sent.marks) == MARKS_MAX
+    assert all(sent.covers(*it) for it in marks)
 
 
 def test_a_driver_whom_a_hung_disk_has_stranded_causes_a_message() -> None:
@@ -436,7 +436,6 @@ def test_a_recipient_that_has_not_asked_gets_nothing() -> None:
     assert site.within(30) == []
 
 
-def test_a_recipient_and_a_report_of_version_0_6_0_know_no_waiting_drivers() -> None:
+def test_a_recipient_that_is_stored_without_the_key_waiting_gets_no_drivers() -> None:
     stored = '{"kind": "ntfy", "secret": "s", "warnings": true, "blocked": false, "marked": ""}'
     assert [it.waiting for it in recipients_in({NOTIFY + "phone": stored})] == [False]
-    assert not Delivery.from_wire(Delivery("r", 1).to_wire()._replace(refusals=0)).knows_waiting

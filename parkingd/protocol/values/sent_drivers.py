@@ -6,14 +6,12 @@ in any order. The value is a join-semilattice: nodes merge it with the maximum f
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 
 MARKS_MAX: Final = 10
-"""The number of marks that fit into a text of 200 characters."""
+"""The number of marks in one report."""
 
-_MARK: Final = re.compile(r"([0-9]{1,4}):([0-9]{1,14})")
 _OTHER_GATES: Final = 0
 
 
@@ -40,13 +38,3 @@ class SentDrivers(NamedTuple):
         shared_ms = max([shared_ms, *(ms for _, ms in newest_first[MARKS_MAX - 1 :])])
         kept = [*newest_first[: MARKS_MAX - 1], (_OTHER_GATES, shared_ms)]
         return cls(tuple(it for it in kept if it[1]))
-
-    @property
-    def text(self) -> str:
-        """The marks as they are sent."""
-        return " ".join(f"{gate}:{ms}" for gate, ms in self.marks)
-
-    @classmethod
-    def parsed(cls, text: str) -> SentDrivers:
-        """The inverse of `text`."""
-        return cls(tuple((int(gate), int(ms)) for gate, ms in _MARK.findall(text)))

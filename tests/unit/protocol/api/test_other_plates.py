@@ -1,0 +1,47 @@
+"""A sentence that names another plate is withheld by its code, also after its way between nodes."""
+
+from __future__ import annotations
+
+import pytest
+
+from parkingd.carpark.routing.delegated_forms import answer_of, outcome_of
+from parkingd.core.events.terms import Terms
+from parkingd.protocol.api import other_plates as said
+from parkingd.protocol.api.commands import AskToEnter
+from parkingd.protocol.api.outcomes import Decision
+from parkingd.protocol.wire import previous_release
+from tests.support.plate_sentences import OWN, SENTENCES
+from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
+from tests.support.watching import serves
+
+
+@pytest.mark.parametrize(("sentence", "for_lanes"), SENTENCES.items())
+def test_a_delegated_answer_keeps_the_code_by_which_a_plate_is_withheld(sentence, for_lanes):
+    warnings = ("repeated", sentence)
+    decision = Decision("denied", "full", OWN, 1, 1, "a", 0, None, warnings, sentence)
+    answer = answer_of(1, decision)
+    plain = answer._replace(hint=sentence[:], warnings=tuple(it[:] for it in warnings))
+    arrived = outcome_of(plain, AskToEnter(OWN, 1, None))
+    assert said.withhold(arrived.hint) == for_lanes
+    assert list(map(said.withhold, arrived.warnings)) == ["repeated", for_lanes]
+
+
+def test_a_visitor_of_a_full_group_keeps_the_reason() -> None:
+    warning = said.admitted_as_visitor("the group staff has reached its limit of 3")
+    assert (
+        said.withhold(warning)
+        == "the group staff has reached its limit of 3; admitted as a visitor"
+    )
+
+
+@pytest.mark.parametrize("admit", ["known", "all"], ids=["hint", "warning"])
+def test_the_owner_of_a_gate_sends_the_code_beside_the_sentence(monkeypatch, admit) -> None:
+    monkeypatch.setattr(previous_release, "with_codes", lambda message: message)
+    a, b = lot_with("a", "b", admit=admit)
+    for plate in ("FIRST1", "OTHER22"):
+        put(a, plate, Terms(permit="P1"))
+    a.stage.pass_ms(1_000)
+    enter(b, "FIRST1")
+    seen = seen_by_a_lane(enter(a, "OTHER22", min(serves(b))))
+    assert "another car of the permit is inside" in seen
+    assert "FIRST1" not in seen
