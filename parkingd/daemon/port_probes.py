@@ -11,6 +11,7 @@ from typing import Final
 from parkingd.node.node import Node
 from parkingd.protocol.api.facts import Fact, PortsProbed
 from parkingd.protocol.wire.reports import ApiPort
+from parkingd.system.tls import client_context
 from parkingd.web.api.camera_readiness import PROBE_QUERY, READY_PATH
 
 INTERVAL_S: Final = 5.0
@@ -50,6 +51,4 @@ async def _answers(port: ApiPort) -> bool:
 def _unverified_tls() -> ssl.SSLContext:
     """A TLS context that accepts any certificate. A probe carries no secret, and this machine need
     not trust what the cameras trust."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return context
+    return client_context(verifies=False)

@@ -25,7 +25,8 @@ def make_certificate(
     """Write ``NAME.crt`` and ``NAME.key`` for a server or client at 127.0.0.1 and localhost.
 
     The certificate ends ``days`` from now, or has ended if that is negative. Without an ``issuer``
-    it is self-signed, and can issue others.
+    it is self-signed, and can issue others. Like a certificate of ``openssl req -x509``, it has no
+    key usage, so the default context of Python 3.13 refuses the certificates that it issues.
     """
     key = signer = ec.generate_private_key(ec.SECP256R1())
     subject = signed_by = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
@@ -34,12 +35,6 @@ def make_certificate(
         signed_by = x509.load_pem_x509_certificate(issuer.path.read_bytes()).subject
     now, is_ca = datetime.now(UTC), issuer is None
     names = [x509.IPAddress(ip_address("127.0.0.1")), x509.DNSName("localhost")]
-    unused = ("content_commitment", "key_encipherment", "data_encipherment", "key_agreement")
-    usage = x509.KeyUsage(
-        digital_signature=True,
-        key_cert_sign=is_ca,
-        **dict.fromkeys((*unused, "crl_sign", "encipher_only", "decipher_only"), False),
-    )
     certificate = (
         x509.CertificateBuilder()
         .subject_name(subject)
@@ -50,8 +45,6 @@ def make_certificate(
         .not_valid_after(now + timedelta(days=days))
         .add_extension(x509.SubjectAlternativeName(names), critical=False)
         .add_extension(x509.BasicConstraints(is_ca, None), critical=True)
-        # Python 3.13 and later verify strictly, which requires the next three extensions.
-        .add_extension(usage, critical=True)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
         .add_extension(
             x509.AuthorityKeyIdentifier.from_issuer_public_key(signer.public_key()), critical=False

@@ -10,6 +10,7 @@ from functools import lru_cache
 from parkingd.core.lot.devices import Endpoint
 from parkingd.devices.barriers.failure import DeviceError
 from parkingd.protocol.api.device_refusals import BarrierFault
+from parkingd.system.tls import client_context
 
 
 def secured(connection: socket.socket, device: Endpoint) -> ssl.SSLSocket:
@@ -35,13 +36,4 @@ def fingerprint_of(connection: socket.socket) -> str:
 
 @lru_cache(maxsize=16)
 def _context(ca: str, *, checks_issuer: bool) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # The CA need not be a root.
-    if not checks_issuer:
-        context.check_hostname = False
-        context.verify_mode = ssl.CERT_NONE
-    elif ca:
-        context.load_verify_locations(cadata=ca)
-    else:
-        context.load_default_certs()
-    return context
+    return client_context(ca_text=ca, verifies=checks_issuer)

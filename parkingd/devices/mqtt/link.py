@@ -45,6 +45,7 @@ from parkingd.devices.barriers.failure import DeviceError
 from parkingd.devices.barriers.mqtt_relay import MqttCommand
 from parkingd.protocol.api.device_refusals import BarrierFault as Fault
 from parkingd.system.clock import boot_ms
+from parkingd.system.tls import client_context
 
 KEEPALIVE_S: Final = 5
 """The broker publishes the will of a client that is silent for 1.5 times as long."""
@@ -139,7 +140,7 @@ class Link:
             if broker.user:
                 client.username_pw_set(broker.user, broker.password or None)
             if broker.tls:
-                context = ssl.create_default_context(cadata=broker.ca or None)
+                context = client_context(ca_text=broker.ca)
                 context.sslsocket_class = _TlsSocket
                 client.tls_set_context(context)
             if will is not None:

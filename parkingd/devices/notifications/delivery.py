@@ -22,6 +22,7 @@ from apprise.plugins.ntfy import NotifyNtfy
 
 from parkingd.devices.notifications.failures import Failures, intercept
 from parkingd.devices.notifications.result import Result
+from parkingd.system.tls import VERIFY_FLAGS
 
 RETRIES: Final = 2
 RETRY_S: Final = 3
@@ -83,7 +84,8 @@ class Delivery:
         intercept(type(service), "notify", self._attempt)
         intercept(type(service), "mark_delivered", self._mark_delivered)
         intercept(SMTP, "sendmail", self._send_mail)
-        intercept(ssl.SSLContext, "load_verify_locations", _load_authorities)
+        for method in ("wrap_socket", "wrap_bio"):  # The second is used behind an HTTPS proxy.
+            intercept(ssl.SSLContext, method, _trust_as_the_node_does)
         if Apprise(service).notify(body, title, tone, body_format=NotifyFormat.TEXT):
             return Result(self.service_name)
         return self._last_failure or self._failure()
@@ -141,7 +143,10 @@ class Delivery:
         return refused
 
 
-def _load_authorities(load: MethodType, *locations: object, **named: object) -> None:
-    """Add the machine's certificate authorities to the list that the library Requests brings."""
-    load(*locations, **named)
-    cast("ssl.SSLContext", load.__self__).load_default_certs()
+def _trust_as_the_node_does(wrap: MethodType, *streams: object, **named: object) -> object:
+    """Begin a TLS connection with a context that a library has made. The context gets the machine's
+    certificate authorities, which the library Requests omits, and the checks of `system.tls`."""
+    context = cast("ssl.SSLContext", wrap.__self__)
+    context.load_default_certs()
+    context.verify_flags = VERIFY_FLAGS
+    return wrap(*streams, **named)

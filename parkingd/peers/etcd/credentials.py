@@ -8,6 +8,7 @@ from pathlib import Path
 from parkingd.errors import ConfigError
 from parkingd.peers.etcd.access import EtcdAccess
 from parkingd.system.text_files import decoded
+from parkingd.system.tls import client_context
 
 
 class EtcdCredentials:
@@ -44,7 +45,7 @@ class EtcdCredentials:
         if not any(each.is_tls for each in access.addresses):
             return
         try:
-            context = ssl.create_default_context(cafile=access.ca)
+            context = client_context(ca_file=access.ca)
             if access.cert is not None:
                 context.load_cert_chain(access.cert, access.cert_key, password="")
         except (OSError, ValueError) as error:
