@@ -21,6 +21,7 @@ from urllib.request import Request, urlopen
 
 from parkingd.devices.notifications.failures import root_cause
 from parkingd.devices.notifications.result import Result
+from parkingd.system.tls import client_context
 
 
 def _call(url: str, *, is_check: bool) -> None:
@@ -30,7 +31,8 @@ def _call(url: str, *, is_check: bool) -> None:
     if parts.username or not re.fullmatch("[!-~]+", url):
         raise ValueError("it may have no login, no space and only ASCII characters")
     if not is_check:
-        urlopen(Request(url, headers={"User-Agent": "parkingd"}), timeout=10).close()
+        request = Request(url, headers={"User-Agent": "parkingd"})
+        urlopen(request, timeout=10, context=client_context()).close()
 
 
 def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], None]) -> Result:
