@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import json
 import ssl
+from http import HTTPStatus
 from typing import Any, Final
 
 import h11
@@ -50,7 +51,7 @@ class Gateway:
             writer.write(b"".join(http.send(event) or b"" for event in events))
             await writer.drain()
             status, data = await _read_response(http, reader)
-            response = _object(data)
+            response = _object(status, data)
         except BaseException as error:
             self.close()
             self.name.look_up()  # The endpoint may have moved.
@@ -103,16 +104,18 @@ class Gateway:
             self._open = None
 
 
-def _object(data: bytes) -> dict[str, Any]:
+def _object(status: int, data: bytes) -> dict[str, Any]:
     """Parse the body as a JSON object. Otherwise raise ValueError with the start of the body, which
     may explain the error: for example, that etcd requires https."""
     try:
         response: object = json.loads(data)
     except (ValueError, RecursionError):
         response = None
-    if not isinstance(response, dict):
-        raise ValueError(f"expected a JSON object, got {data[:80].decode('latin-1').strip()!r}")
-    return response
+    if isinstance(response, dict):
+        return response
+    if status == HTTPStatus.NOT_FOUND:  # etcd 3.4 has no gateway if it is started with a file.
+        raise ValueError("no JSON gateway; add `enable-grpc-gateway: true` to etcd's --config-file")
+    raise ValueError(f"expected a JSON object, got {data[:80].decode('latin-1').strip()!r}")
 
 
 async def _read_response(http: h11.Connection, reader: asyncio.StreamReader) -> tuple[int, bytes]:

@@ -316,7 +316,7 @@ class ConsultFailed(NamedTuple):
     number: int
     reason: str
     is_full: bool = False
-    """etcd rejected the run because it has no space left."""
+    """etcd has no space left. It may have appended the run, but will not do so later."""
 
 
 class ActionTaken(NamedTuple):

@@ -137,6 +137,7 @@ def test_the_client_fails_over_after_a_timeout(fake: EtcdFake) -> None:
         ((200, b'{"header": {}}'), "responses"),
         ((200, b'{"responses": [{"response_range": 1}]}'), "invalid response from etcd"),
         ((404, b"{}"), "HTTP status 404"),
+        ((404, b"404 page not found\n"), "enable-grpc-gateway: true"),
     ],
 )
 def test_an_invalid_response_is_reported_with_its_reason(

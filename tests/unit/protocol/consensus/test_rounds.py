@@ -36,6 +36,7 @@ from parkingd.protocol.api.outcomes import (
     PlateList,
     Vehicle,
 )
+from parkingd.protocol.consensus.rounds import RETRY_MS
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Address
 from tests.support.rows import ROW_PLATE
@@ -308,11 +309,59 @@ def test_a_new_node_survives_a_head_that_was_restored_with_an_invalid_lot(lot: s
     assert inside(new) == 0
 
 
-def test_a_full_etcd_still_serves_reads() -> None:
+def report_no_space(stage: Stage, box: Box, *, is_applied: bool) -> None:
+    """Answer the node's write as a full etcd does."""
+    asked = box.consults.pop()
+    assert asked.run is not None
+    if is_applied:
+        stage.etcd.answer(asked)
+    box.observe(ConsultFailed(asked.number, "no space", is_full=True))
+
+
+def test_a_car_that_a_full_etcd_has_recorded_is_admitted() -> None:
+    stage, (a, b, _) = found()
+    a.reaches_etcd = False
+    handle = a.submit(AskToEnter("KA1", 1, REQUEST))
+    report_no_space(stage, a, is_applied=True)
+    assert a.answer(handle) is None
+    a.answer_consults()
+    response = a.answer(handle)
+    assert isinstance(response, Decision)
+    assert response.decision == "admitted"
+    assert inside(b) == 1
+    assert warns(a, WarningKind.ENGINE_FULL)
+
+
+def test_a_car_is_not_refused_for_lack_of_space_while_its_outcome_is_unknown() -> None:
     stage, (a, _, _) = found()
     a.reaches_etcd = False
     handle = a.submit(Track("KA1", 1, None))
-    a.observe(ConsultFailed(a.consults.pop().number, "no space", is_full=True))
+    report_no_space(stage, a, is_applied=True)
+    silence(stage, a)
+    response = a.answer(handle)
+    assert isinstance(response, Failure)
+    assert response.code == "no_majority"
+
+
+def test_a_car_that_was_recorded_in_a_timed_out_round_is_not_refused_for_lack_of_space() -> None:
+    stage, (a, _, _) = found()
+    a.reaches_etcd = False
+    handle = a.submit(Track("KA1", 1, None))
+    first = a.consults.pop()
+    stage.etcd.answer(first)
+    a.observe(ConsultFailed(first.number, "no answer in time"))
+    stage.pass_ms(RETRY_MS)
+    report_no_space(stage, a, is_applied=False)
+    a.answer_consults()
+    assert isinstance(a.answer(handle), Entry)
+
+
+def test_a_full_etcd_refuses_a_car_that_it_has_not_recorded_and_still_serves_reads() -> None:
+    stage, (a, _, _) = found()
+    a.reaches_etcd = False
+    handle = a.submit(Track("KA1", 1, None))
+    report_no_space(stage, a, is_applied=False)
+    a.answer_consults()
     response = a.answer(handle)
     assert isinstance(response, Failure)
     assert response.code == "engine_full"
