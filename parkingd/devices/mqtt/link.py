@@ -17,17 +17,20 @@ The command of a relay must not wait anywhere (P12):
 
 A broker drops a forbidden message silently. The link therefore subscribes to the topic first, and
 the command is confirmed when the broker sends it back.
+
+The link waits for its socket itself, because paho's loop refuses a descriptor above 1,023.
 """
 
 from __future__ import annotations
 
+import selectors
 import socket
 import ssl
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
 
@@ -99,6 +102,33 @@ class _TlsSocket(ssl.SSLSocket):
             raise
 
 
+class _Waiter:
+    """Waits for a socket. Any thread may end the wait."""
+
+    def __init__(self, descriptors: ExitStack) -> None:
+        """``descriptors`` closes the waiter."""
+        self._selector = descriptors.enter_context(selectors.DefaultSelector())
+        self._receiver, self._sender = map(descriptors.enter_context, socket.socketpair())
+        self._sender.setblocking(False)
+        self._selector.register(self._receiver, selectors.EVENT_READ)
+
+    def wake(self) -> None:
+        """End the current wait, or else the next one."""
+        with suppress(OSError):  # The waiter is closed, or has many calls pending.
+            self._sender.send(b"!")
+
+    def wait(self, connection: socket.socket, *, is_writing: bool) -> None:
+        """Wait until the socket is readable, or with ``is_writing`` writable, at most `POLL_S`."""
+        if isinstance(connection, ssl.SSLSocket) and connection.pending():
+            return  # The kernel does not know of bytes that are decrypted already.
+        events = selectors.EVENT_READ | (selectors.EVENT_WRITE if is_writing else 0)
+        self._selector.register(connection, events)
+        ready = [key.fileobj for key, _ in self._selector.select(POLL_S)]
+        self._selector.unregister(connection)
+        if self._receiver in ready:
+            self._receiver.recv(4_096)
+
+
 class Link:
     """One connection to the broker. Any thread may call `publish`, `flush` and `send`. One
     thread calls the other methods."""
@@ -112,11 +142,15 @@ class Link:
         )
         client.connect_timeout = ANSWER_S
         client.max_inflight_messages_set(0)  # No limit, so that a probe overtakes no message.
-        client.on_socket_register_write = lambda *_: None  # With this, only `poll` writes.
+        # With this callback, paho only queues a packet, and `poll` writes it.
+        client.on_socket_register_write = lambda *_: self._waiter.wake()
         client.on_connect = lambda _client, _data, _flags, code, _more: self._on_connect(code)
         client.on_subscribe = lambda _client, _data, mid, codes, _: self._on_subscribe(mid, codes)
         client.on_unsubscribe = lambda *_: self._on_probe()
         client.on_message = lambda _client, _data, message: self._on_message(message)
+        self._waiter: _Waiter
+        """`open` creates the waiter, because the process may have no descriptor left."""
+        self._descriptors = ExitStack()
         self.is_open = False
         self.refused: list[str] = []
         """The subscriptions that the broker has refused."""
@@ -137,6 +171,7 @@ class Link:
         """Connect and subscribe. ``will``: a topic and its retained text. Raises DeviceError."""
         broker, client = self._broker, self._client
         with _translated_errors():
+            self._waiter = _Waiter(self._descriptors)
             if broker.user:
                 client.username_pw_set(broker.user, broker.password or None)
             if broker.tls:
@@ -146,6 +181,7 @@ class Link:
             if will is not None:
                 client.will_set(*will, qos=1, retain=True)
             client.connect(broker.host, broker.port, KEEPALIVE_S)
+            self._descriptors.enter_context(self._socket)
             discard_on_close(self._socket)
             self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self._confirmed_ms = boot_ms()
@@ -187,9 +223,7 @@ class Link:
             self._changed.notify_all()
             for pending in list(self._pending):
                 self._finish(pending, DeviceError(Fault.NO_ANSWER, _CLOSED))
-            with suppress(OSError):
-                # No public method closes the pair of sockets that wakes paho's loop.
-                self._client._reset_sockets()
+            self._descriptors.close()
 
     def publish(self, topic: str, text: str, *, retain: bool = False) -> None:
         """Queue a message. The caller bounds the queue with `flush`."""
@@ -271,8 +305,10 @@ class Link:
     def _exchange(self, awaited_ms: int | None) -> None:
         """Send and receive once. Raises DeviceError if the connection has ended or a response is
         overdue. ``awaited_ms`` is the time since which a response is awaited."""
-        received_ms, is_tls = self._received_ms, self._broker.tls
-        if self._client.loop(POLL_S):
+        client, received_ms, is_tls = self._client, self._received_ms, self._broker.tls
+        self._waiter.wait(self._socket, is_writing=client.want_write())
+        # The socket does not block, so each call does nothing if the socket is not ready for it.
+        if client.loop_read() or client.loop_write() or client.loop_misc():
             hint = "" if self.is_open or is_tls else "; check the port, and whether it needs tls"
             raise DeviceError(Fault.UNREACHABLE, f"the broker has closed the connection{hint}")
         is_overdue = awaited_ms is not None and boot_ms() - awaited_ms > ANSWER_S * 1_000
