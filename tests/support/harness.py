@@ -253,9 +253,8 @@ class Cluster:
 
     def environment(self, **more: str) -> dict[str, str]:
         """The environment of the daemons, isolated from the machine's own settings."""
-        kept = {
-            key: os.environ[key] for key in ("PATH", "LANG", "COVERAGE_FILE") if key in os.environ
-        }
+        names = ("PATH", "LANG", "COVERAGE_FILE", "LD_PRELOAD")
+        kept = {name: os.environ[name] for name in names if name in os.environ}
         return kept | {"HOME": str(self.home), "XDG_RUNTIME_DIR": str(self.runtime)} | more
 
     def start(

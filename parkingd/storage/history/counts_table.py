@@ -174,7 +174,7 @@ class Quarters:
         if marked := sorted(set(quarters)):
             self._connection.execute(
                 "INSERT INTO quarter (quarter, dirty) SELECT value, ? FROM json_each(?) WHERE true"
-                " ON CONFLICT DO UPDATE SET dirty = excluded.dirty",
+                " ON CONFLICT (quarter) DO UPDATE SET dirty = excluded.dirty",
                 (self._next_number(), json.dumps(marked)),
             )
             since = self._dirty_since

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.errors import ConfigError
 from parkingd.storage.state.checksums import STORE_CHECKSUM
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.database_format import OVERWRITES
@@ -28,6 +29,15 @@ def test_a_database_gets_format_5_when_it_is_opened(tmp_path: Path, sample: str 
     assert is_of_this_version(tmp_path) == (sample is None), "a lot has yet to record the level"
     with closing(sqlite3.connect(path)) as file:
         assert file.execute("PRAGMA user_version").fetchone() == (5,)
+
+
+def test_an_sqlite_that_is_too_old_is_refused_before_a_file_is_created(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 33, 9))
+    with pytest.raises(ConfigError, match=r"needs SQLite 3\.34 or later"):
+        Database.open(tmp_path / "parkingd.db")
+    assert list(tmp_path.iterdir()) == []
 
 
 @pytest.mark.parametrize("has_checksums", [True, False])
