@@ -277,7 +277,9 @@ class MdnsSource:
         """Query for the records that did not arrive with the announcement."""
         try:
             async with self._resolving:
-                is_resolved = await service.async_request(zeroconf, RESOLVE_WAIT_MS)
+                is_resolved = await service.async_request(
+                    zeroconf, RESOLVE_WAIT_MS, DNSQuestionType.QM
+                )
         except (OSError, Error) as error:
             is_resolved = False
             _log.debug("mdns_resolve_failed", extra={"values": {"reason": _reason(error)}})

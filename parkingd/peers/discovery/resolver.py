@@ -25,6 +25,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import io
 import random
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
@@ -33,6 +34,7 @@ from typing import Final, TypeAlias
 
 import dns.asyncresolver
 import dns.exception
+import dns.inet
 import dns.message
 import dns.name
 import dns.rdatatype
@@ -155,6 +157,17 @@ def _found(host: dns.name.Name, port: int, known: Mapping[dns.name.Name, _Found]
     return known[host]
 
 
+def _without_invalid_servers(resolv_conf: Path) -> io.StringIO:
+    """The C library skips a name server that is no IP address; dnspython would refuse the file."""
+    kept = []
+    for line in resolv_conf.read_text(encoding="utf-8").splitlines():
+        match line.split():
+            case ["nameserver", server, *_] if not dns.inet.is_address(server):
+                continue
+        kept.append(line)
+    return io.StringIO("\n".join(kept))
+
+
 class _DnsClient:
     """Sends queries to the configured name servers."""
 
@@ -163,7 +176,7 @@ class _DnsClient:
         self._resolver = dns.asyncresolver.Resolver(configure=False)
         self._resolver.domain = dns.name.root  # The default is the domain of the host name.
         if server is None:
-            self._resolver.read_resolv_conf(str(resolv_conf))
+            self._resolver.read_resolv_conf(_without_invalid_servers(resolv_conf))
             if not self._resolver.search and self._resolver.domain != dns.name.root:
                 self._resolver.search = [self._resolver.domain]
         else:

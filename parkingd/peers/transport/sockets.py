@@ -8,7 +8,7 @@ Invariants and their reasons:
   connection whose inbound queue is full, or whose socket is closing. If that connection then
   breaks, libzmq aborts the *process* at the next heartbeat that it sends or answers (libzmq issue
   4364), or when a SUB has reconnected (issue 3937). Both rules are needed: a closing socket stops
-  reading whatever its limit, and nodes of version 0.3.0 send heartbeats.
+  reading whatever its limit, and libzmq answers the heartbeats of any peer that sends them.
 - So only the senders bound the inbound queues. These hold what members send while the event loop is
   stalled, at worst a few MB per second; the loop consumes all of it and keeps no queue.
 - A link to a frozen process stays open. The failure detector, not the transport, notices that.
@@ -49,8 +49,8 @@ HANDSHAKE_TIMEOUT_MS: Final = 2_000
 busy for a while."""
 
 RECONNECT_MS: Final = 100
-"""The first delay before a reconnection. libzmq doubles this delay up to `RECONNECT_MS_MAX`, and
-adds jitter of the same size."""
+"""The first delay before a reconnection. libzmq doubles this delay up to `RECONNECT_MS_MAX`,
+without jitter."""
 RECONNECT_MS_MAX: Final = 1_000
 RECONNECT_NEVER: Final = 24 * 3_600_000
 """A reconnection delay that never elapses, because the link is closed long before. With -1, its own

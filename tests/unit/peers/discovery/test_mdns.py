@@ -259,6 +259,26 @@ def test_pointers_without_records_are_resolved_a_few_at_a_time_and_then_dropped(
     asyncio.run(scenario())
 
 
+def test_a_query_for_missing_records_asks_for_a_multicast_response(monkeypatch: pytest.MonkeyPatch):
+    name, questions, send = f"ghost.{SERVICE_TYPE}", [], Zeroconf.async_send
+
+    def recording_send(self: Zeroconf, out: DNSOutgoing, *more: object) -> None:
+        questions.extend(it for it in out.questions if it.name == name)
+        send(self, out, *more)
+
+    async def scenario() -> None:
+        async with beside_a(lambda _: None) as (_, other):
+            out = new_packet()
+            pointer = DNSPointer(SERVICE_TYPE, const._TYPE_PTR, const._CLASS_IN, 120, name)
+            out.add_answer_at_time(pointer, 0)
+            other.zeroconf.async_send(out)
+            await until_async(lambda: bool(questions))
+
+    monkeypatch.setattr(Zeroconf, "async_send", recording_send)
+    asyncio.run(scenario())
+    assert not any(it.unicast for it in questions)
+
+
 @pytest.mark.parametrize(
     "failure",
     [OSError(19, "No such device"), RuntimeError("No adapter found for IP address")],

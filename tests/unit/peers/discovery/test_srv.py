@@ -300,6 +300,17 @@ def test_an_unusable_resolv_conf_is_reported(tmp_path: Path, text: str | None) -
     assert "--dns" in answer.detail
 
 
+@pytest.mark.usefixtures("short_timeouts")
+@pytest.mark.parametrize("invalid", ["name.lot.test", "10.0.0.300", "https://127.0.0.1/dns-query"])
+def test_an_invalid_name_server_is_skipped_as_the_c_library_does(
+    tmp_path: Path, invalid: str
+) -> None:
+    (file := tmp_path / "resolv.conf").write_text(f"nameserver {invalid}\nnameserver 127.77.0.54\n")
+    answer = look_up(SERVICE, None, file)
+    assert isinstance(answer, DnsFailure)
+    assert answer.detail.startswith("asked 127.77.0.54:53: ")
+
+
 def test_a_binary_resolv_conf_is_reported(tmp_path: Path) -> None:
     file = tmp_path / "resolv.conf"
     file.write_bytes(b"\xff\xfe\x00")
