@@ -70,6 +70,14 @@ def test_no_secret_is_in_the_unit_and_the_cookie_comes_as_a_credential() -> None
     assert "PARKINGD_COOKIE=" not in settings
 
 
+@pytest.mark.parametrize(
+    "unit", sorted(UNIT.resolve().parent.glob("*.service")), ids=lambda it: it.name
+)
+def test_no_unit_has_a_limit_of_starts(unit: Path) -> None:
+    section, _ = unit.read_text().split("[Service]")
+    assert "\nStartLimitIntervalSec=0\n" in section
+
+
 # --- run by systemd ------------------------------------------------------------------------------
 
 
@@ -117,6 +125,16 @@ def test_the_watchdog_restarts_a_hung_daemon_with_its_record(machine: Machine) -
     assert "Watchdog timeout" in machine.log()
     until(lambda: machine.shown("SubState") == "running", "it runs", START_S)
     machine.run("parkingd-ctl wait --for ready --for inside=1 --timeout 30")
+
+
+@pytest.mark.needs_containers
+def test_a_node_that_fails_many_times_in_a_row_is_still_restarted(machine: Machine) -> None:
+    """By default, systemd gives up after five starts within ten seconds."""
+    before = int(machine.shown("NRestarts"))
+    machine.run("chmod -x /opt/parkingd/bin/parkingd; systemctl kill --signal=KILL parkingd")
+    until(lambda: int(machine.shown("NRestarts")) >= before + 8, "eight restarts", START_S)
+    machine.run("chmod +x /opt/parkingd/bin/parkingd")
+    until(lambda: machine.shown("SubState") == "running", "it runs", START_S)
 
 
 @pytest.mark.needs_containers
