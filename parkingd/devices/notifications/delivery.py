@@ -69,7 +69,7 @@ class Delivery:
         service = self._service
         service.retry, service.wait = RETRIES, 0
         service.socket_read_timeout = max(service.socket_read_timeout, RESPONSE_S)
-        if service.overflow_mode == OverflowMode.UPSTREAM:
+        if service.overflow_mode in (OverflowMode.UPSTREAM, OverflowMode.ATTACH):
             service.overflow_mode = OverflowMode.SPLIT
         if isinstance(service, NotifyDiscord):  # It renders Markdown in what Apprise calls text.
             title = _DISCORD_MARKUP.sub(r"\\\g<0>", title)

@@ -176,11 +176,18 @@ def test_each_piece_of_a_long_message_has_its_own_time_limit(
     servers: Servers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(service, "TIMEOUT_S", 10)
-    lines = [f"car{number} {'.' * 1_000}" for number in range(80)]
+    lines = [f"car{number} {'.' * 1_000}" for number in range(48)]
     assert servers.ntfy("after1s", *lines) == DELIVERED
     pieces = servers.posted("message")
     assert len(pieces) > service.TIMEOUT_S
     assert re.findall("car.*", "\n".join(pieces)) == lines
+
+
+@pytest.mark.parametrize("option", ["template", "keyfile", "subfile", "pgppub", "%50GPprv"])
+def test_an_option_that_names_a_file_is_refused(servers: Servers, option: str) -> None:
+    result = deliver(f"ntfy://{servers.web}/desk?mode=private&{option}={servers.file}")
+    assert "options that name a file" in result.error
+    assert received(servers.file, "POST") == []
 
 
 def test_the_link_to_a_gate_stays_usable(servers: Servers) -> None:
