@@ -42,7 +42,7 @@ declare -A INSTALLED=(
     [dnsmasq]=dnsmasq-base [dockerd]=docker.io
     [fish]=fish [ip]=iproute2 [lighttpd]=lighttpd [mandoc]=mandoc [mbpoll]=mbpoll
     [mkfs.ext4]=e2fsprogs [mmdebstrap]=mmdebstrap
-    [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables [npm]=npm
+    [mosquitto]=mosquitto [mosquitto_pub]=mosquitto-clients [mount]=mount [nft]=nftables
     [keepalived]=keepalived [openssl]=openssl [shellcheck]=shellcheck [systemd-analyze]=systemd
     [strace]=strace [tmux]=tmux [zsh]=zsh
 )
@@ -75,15 +75,20 @@ need() { # PROGRAM...: install those that are missing
     done
 }
 
-# An installed service runs on Debian's Python, so the checks do too. It is also faster than a build
-# without profile-guided optimisation, such as that of pyenv.
-use_debian_python() {
-    if ! /usr/bin/python3 -c 'import ensurepip' 2>/dev/null; then
-        apt_get update
-        apt_get install -y --no-install-recommends python3-venv
+# Debian's own Python and Node.js are too old. If the machine lacks the right versions, they come
+# from conda-forge. They are kept in the clone, because .venv outlives the scratch folder.
+need_languages() {
+    local python_version node_version folder=$PWD/build/languages
+    python_version=$(<.python-version)
+    node_version=$(sed -nE 's/.*"node": ">=([0-9]+)".*/\1/p' package.json)
+    if [[ $(python3 -V 2>&1) == "Python $python_version."* && $(node -v 2>&1) == "v$node_version."* ]]; then
+        return
     fi
-    # Not a symbolic link: a virtual environment would point to it, and outlives the scratch folder.
-    printf '#!/bin/sh\nexec /usr/bin/python3 "$@"\n' >"$scratch/bin/python3"
+    [[ -d $folder/bin ]] || retry micromamba create --quiet --yes --channel conda-forge \
+        --prefix "$folder" "python=$python_version" "nodejs=$node_version"
+    ln -s "$folder"/bin/{node,npm} "$scratch/bin"
+    # Not a symbolic link: a virtual environment would point to it.
+    printf '#!/bin/sh\nexec %q "$@"\n' "$folder/bin/python3" >"$scratch/bin/python3"
     chmod +x "$scratch/bin/python3"
 }
 
@@ -95,7 +100,7 @@ conda_install() { # NAME PACKAGE...
 need_programs() { # those that the tests of the gate call
     require_root
     need certutil chromium curl dnsmasq etcd etcdctl fish ip keepalived lighttpd mandoc mbpoll \
-        mkfs.ext4 mosquitto mosquitto_pub mount nft nginx npm openssl promtool strace \
+        mkfs.ext4 mosquitto mosquitto_pub mount nft nginx openssl promtool strace \
         systemd-analyze tmux zsh
     conda_install kube kubernetes-helm=4.2.0 kubernetes-client=1.34.3
     ln -sf "$scratch"/kube/bin/{helm,kubectl} "$scratch/bin"

@@ -1,8 +1,7 @@
-"""Makes the context of every TLS client, so that all clients trust the same certificates on every
-version of Python.
+"""Makes the context of every TLS client, so that all clients trust the same certificates.
 
-``ssl.create_default_context`` does not do that. From Python 3.13 on, it refuses a certificate
-authority without the extension keyUsage, and ``openssl req -x509`` makes such an authority.
+``ssl.create_default_context`` is too strict. It refuses a certificate authority without the
+extension keyUsage, and ``openssl req -x509`` makes such an authority.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ def make_certificate(
 
     The certificate ends ``days`` from now, or has ended if that is negative. Without an ``issuer``
     it is self-signed, and can issue others. Like a certificate of ``openssl req -x509``, it has no
-    key usage, so the default context of Python 3.13 refuses the certificates that it issues.
+    key usage, so the default context of Python refuses the certificates that it issues.
     """
     key = signer = ec.generate_private_key(ec.SECP256R1())
     subject = signed_by = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])

@@ -41,7 +41,7 @@ EXAMPLES: Final[dict[str, Value]] = {
     "own": 420,
     "path": "/etc/parkingd/lane-1.crt",
     "port": 9745,
-    "python": "/usr/bin/python3.11",
+    "python": "/usr/bin/python3.15",
     "plates_are": "plates are",
     "reason": "...",
     "replica": "00000000000000ab",

@@ -123,7 +123,7 @@ def _system_python() -> Path:
             return path
     raise ConfigError(
         f"this machine has no {_PYTHON} outside the home folders, which the service cannot read",
-        "make the virtual environment with the system's Python: /usr/bin/python3 -m venv .venv",
+        f"install {_PYTHON} for all users, for example in /usr/local/bin",
     )
 
 

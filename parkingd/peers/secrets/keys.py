@@ -213,7 +213,7 @@ def derive_keys(cookie_text: str, cluster: str) -> KeyPair:
         secret = hashlib.scrypt(
             cookie, salt=salt.encode(), n=SCRYPT_N, r=8, p=SCRYPT_P, maxmem=2**26, dklen=32
         )
-    except (ValueError, AttributeError) as error:  # Python 3.15 leaves the function out.
+    except (ValueError, AttributeError) as error:  # Python may leave the function out.
         raise ConfigError(
             f"OpenSSL on this machine refuses scrypt, which derives the cluster's keys: {error}",
             "this happens in FIPS mode: start parkingd with an OPENSSL_CONF that disables it",

@@ -2,7 +2,7 @@
 
 A private engine keeps its data in memory and in a temporary folder, creates no bridge, and leaves
 the machine's packet filter alone. No image registry is used: the base is built from Debian's
-packages, as `python:slim` is, and passed to the Dockerfile as an ARG. The wheels of
+packages and this machine's Python, and passed to the Dockerfile as an ARG. The wheels of
 requirements.lock are downloaded beforehand, checked by hash, and served as an index on loopback.
 """
 
@@ -164,7 +164,8 @@ class Engine:
                 "mmdebstrap",
                 "--quiet",
                 "--variant=apt",
-                "--include=python3-venv,tzdata",
+                "--include=ca-certificates,tzdata",
+                *_hooks_that_install_python(),
                 f"--aptopt=Acquire::Retries {DOWNLOAD_RETRIES}",
                 f"--customize-hook=rm -rf {removed}",
                 suite[1],
@@ -194,12 +195,25 @@ class Engine:
         return IMAGE_TAG
 
 
-def download(folder: Path, *flags: str) -> list[str]:
+def _hooks_that_install_python() -> list[str]:
+    """The options of mmdebstrap that copy this Python, which must bring its own libraries, as that
+    of conda-forge does. It is linked into /usr/local/bin, where `python:slim` has its Python."""
+    prefix = Path(sys.base_prefix).resolve()
+    name = f"python3.{sys.version_info.minor}"
+    hooks = (
+        f'mkdir -p "$1"{prefix.parent}',
+        f"copy-in {prefix} {prefix.parent}",
+        f'ln -s {prefix}/bin/{name} {prefix}/bin/python3 "$1"/usr/local/bin',
+    )
+    return [f"--customize-hook={it}" for it in hooks]
+
+
+def download(folder: Path, *flags: str, lock: Path = LOCK) -> list[str]:
     """Download the wheels of the lock, checked by hash, and return their file names."""
     folder.mkdir(parents=True, exist_ok=True)
     wanted = ["--no-deps", "--only-binary=:all:", "--require-hashes", "--dest", str(folder)]
     subprocess.run(
-        [sys.executable, "-m", "pip", "download", "--quiet", *wanted, *flags, "-r", str(LOCK)],
+        [sys.executable, "-m", "pip", "download", "--quiet", *wanted, *flags, "-r", str(lock)],
         check=True,
         timeout=BUILD_S,
     )

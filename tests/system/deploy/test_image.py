@@ -91,7 +91,7 @@ def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_pat
     # glibc 2.26 and later: what slim images of Debian 12 and 13 have.
     platforms = [f"manylinux{glibc}_{machine}" for glibc in ("2014", "_2_26", "_2_28")]
     flags = [word for name in platforms for word in ("--platform", name)]
-    wheels = download(tmp_path, "--python-version", "3.13", "--implementation", "cp", *flags)
+    wheels = download(tmp_path, "--python-version", "3.15", "--implementation", "cp", *flags)
     assert len(wheels) == len(locked())
     assert sum(machine in wheel for wheel in wheels) >= 3
 

@@ -177,6 +177,8 @@ class Site:
 def images(engine: Engine, base: str, tmp_path_factory: pytest.TempPathFactory) -> None:
     folder = tmp_path_factory.mktemp("install")
     download(folder / "wheels")
+    unpack(PREVIOUS, folder / "previous")
+    download(folder / "wheels", lock=folder / "previous/requirements.lock")
     ignored = shutil.ignore_patterns("__pycache__")
     for name in ("parkingd", "docs/man", "examples/systemd"):
         shutil.copytree(ROOT / name, folder / "clone" / name, ignore=ignored)
@@ -543,10 +545,10 @@ def test_commands_and_hints_mean_the_service(site: Site) -> None:
 def test_the_remedy_for_a_removed_python_works_as_printed(site: Site) -> None:
     one = site.machine()
     one.type("parkingd install --name gary; sudo parkingd-ctl track ABC123 1")
-    old = one.machine.run("readlink -f /usr/bin/python3")
-    one.machine.run(f"cp {old} /usr/bin/python3.99; ln -sf python3.99 /usr/bin/python3")
+    old = Path(one.machine.run("readlink -f /usr/local/bin/python3"))
+    one.machine.run(f"cd {old.parent}; cp {old} python3.99; ln -sf python3.99 python3")
     until(lambda: "python_replaced" in one.ask("status")["warning_codes"], "a warning", START_S)
-    one.machine.run(f"mv {old} /usr/local/bin")
+    one.machine.run(f"rm /usr/local/bin/{old.name}")
     (remedy,) = re.findall("`(.*)`", one.refused("sudo parkingd-ctl doctor"))
     assert remedy in one.refused("sudo parkingd install")
     one.attempt("sudo systemctl restart parkingd")

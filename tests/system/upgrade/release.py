@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import fcntl
 import subprocess
+import tarfile
+from io import BytesIO
 import venv
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -69,6 +71,5 @@ def unpack(version: str, source: Path) -> None:
             f"commit {commit}, which is version {version}, is not in this clone; a shallow clone "
             f"gets it with: git fetch --unshallow ({archive.stderr.decode().strip()})"
         )
-    # Not `tarfile`: newer Pythons want an extraction filter, which Debian 12's Python lacks.
-    source.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["tar", "-x", "-f", "-", "-C", str(source)], input=archive.stdout, check=True)
+    with tarfile.open(fileobj=BytesIO(archive.stdout)) as files:
+        files.extractall(source)

@@ -17,7 +17,7 @@ def files_with(pattern: str) -> set[str]:
 
 
 def test_one_function_makes_every_tls_client_context() -> None:
-    """The defaults of a context differ between versions of Python."""
+    """Python's default context refuses the CA that `openssl req -x509` makes."""
     makers = (
         r"create_default_context\(|_create_\w+_context|SSLContext\((?!ssl\.PROTOCOL_TLS_SERVER)"
         r"|ssl=True|\.tls_set\(|HTTPSConnection\(|urlopen\((?!.*context=client_context)"
