@@ -1,7 +1,5 @@
 """The transport between well-behaved nodes, on real loopback sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import socket
@@ -535,7 +533,8 @@ def test_the_port_search_skips_a_port_that_is_in_use(taken: int) -> None:
         pair = first.transport.bind("127.0.0.1", None)
         first.transport.close()
         with socket.create_server(("127.0.0.1", pair[taken])):
-            assert scene.station().transport.bind("127.0.0.1", None) > pair
+            # Not `>`: a test that runs at the same time may have freed a lower port.
+            assert scene.station().transport.bind("127.0.0.1", None) != pair
 
     play(act)
 
@@ -543,7 +542,7 @@ def test_the_port_search_skips_a_port_that_is_in_use(taken: int) -> None:
 def test_concurrent_port_searches_get_different_ports() -> None:
     async def act(scene: Scene) -> None:
         pairs = [scene.station().transport.bind("127.0.0.1", None) for _ in range(3)]
-        assert sorted(set(pairs)) == pairs
+        assert len(set(pairs)) == 3
 
     play(act)
 
