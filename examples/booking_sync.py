@@ -15,8 +15,6 @@ cancellation at a node that had not received the booking. Prints one line for ea
 warning. While a row is wrong, the script books the other rows, cancels nothing, and exits with 1.
 """
 
-from __future__ import annotations
-
 import csv
 import os
 import re
@@ -24,11 +22,11 @@ import sys
 import time
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
-from typing import Any, TypeAlias
+from typing import Any
 
 import parkingd
 
-Name: TypeAlias = tuple[str, datetime]
+type Name = tuple[str, datetime]
 """The plate and the start, which name a booking within its group."""
 DATE = re.compile(r"\d{4}-?\d\d-?\d\d")
 LATEST = datetime.fromisoformat("9999-12-31T23:59:59.999Z")

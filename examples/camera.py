@@ -7,8 +7,6 @@ The equivalent of `camera.sh` with the Python client, which retries automaticall
 id per car, until a node has decided or the timeout expires. Prints one result line per plate.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -5,8 +5,6 @@ python examples/demo.py
 python examples/demo.py --speed 60 --seconds 600 --kill-every 60
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

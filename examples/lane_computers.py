@@ -3,8 +3,6 @@
 `replay_day.py` sends its cars through it.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from typing import Any, Final

@@ -7,8 +7,6 @@ Name every node, and give a token with the role `read`. The script may be killed
 rules and their limits are in docs/programs/mirror.md.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sqlite3

@@ -7,8 +7,6 @@ python examples/relay.py 0.0.0.0:8081 --log relay.jsonl
 Its one port serves the kinds shelly, waveshare and modbus.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import dataclasses

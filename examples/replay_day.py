@@ -18,8 +18,6 @@ manual correction, the day has to end within one car of the operator's figure.
     python examples/replay_day.py trier --misread 3 --twice 5 --unread 2
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import math
@@ -28,7 +26,7 @@ import time
 from collections.abc import Callable, Sequence
 from random import Random
 from string import ascii_uppercase, digits
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple
 
 from lane_computers import LaneComputers
 
@@ -60,7 +58,7 @@ CONFUSED: Final = {
 
 TABLE_HEAD: Final = "  UTC  operator   ours  difference  lot"
 
-Output: TypeAlias = Callable[[str], None]
+type Output = Callable[[str], None]
 """Receives each line of the output as soon as it is known."""
 
 

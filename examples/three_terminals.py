@@ -10,8 +10,6 @@ have a temporary folder, and mDNS is off, so they disturb no other node.
     python examples/three_terminals.py --keep     # leave them running, to look around
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The entry point of the command `parkingd`, and of ``python -m parkingd``."""
 
-from __future__ import annotations
-
 import sys
 
 from parkingd.system.collector import collect_rarely

@@ -14,8 +14,6 @@ Any other exception that escapes is a bug. A broken invariant is an ``AssertionE
 never caught. A full lot or an unknown plate is a value, not an exception.
 """
 
-from __future__ import annotations
-
 
 class ParkingdError(Exception):
     """The base class of all exceptions that parkingd raises deliberately."""

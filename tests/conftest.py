@@ -5,8 +5,6 @@ the same result. ``HYPOTHESIS_PROFILE=search`` draws many new ones and prints ho
 failure.
 """
 
-from __future__ import annotations
-
 import fcntl
 import gc
 import importlib

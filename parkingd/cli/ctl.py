@@ -5,8 +5,6 @@ message. Local errors are `LocalError` exceptions; failures that the daemon repo
 other exception is a bug: it is reported in one line with exit status 70, without a traceback.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

@@ -4,8 +4,6 @@ A time is a `datetime` in UTC, and a list is a tuple. `docs/reference/json.md` d
 A field that the daemon does not send has its default, and an unknown field is ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, fields, is_dataclass
 from datetime import datetime
@@ -14,9 +12,6 @@ from types import UnionType
 from typing import (
     Any,
     Final,
-    Generic,
-    TypeAlias,
-    TypeVar,
     cast,
     get_args,
     get_origin,
@@ -25,13 +20,11 @@ from typing import (
 
 from parkingd.peers.secrets.invitation import joining_command
 
-Dot: TypeAlias = tuple[str, int]
+Dot = tuple[str, int]
 """The id of an event: a replica and a sequence number."""
 
-Fence: TypeAlias = tuple[int, str, str]
+Fence = tuple[int, str, str]
 """Epoch, score and owner. Of two fences of one gate, the greater is the later one."""
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -45,7 +38,7 @@ class Answer:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ListAnswer(Answer, Generic[T]):
+class ListAnswer[T](Answer):
     """An answer with a list of ``items``. It supports iteration, `len` and indexing."""
 
     items: tuple[T, ...]
@@ -1314,12 +1307,12 @@ class Event:
 
 # --- from JSON -----------------------------------------------------------------------------------
 
-_Reader: TypeAlias = Callable[[Any], Any]
+type _Reader = Callable[[Any], Any]
 
 _ENVELOPE: Final = ("api", "kind", "node", "at")
 
 
-def answer_of(kind: type[T], document: Mapping[str, Any]) -> T:
+def answer_of[T](kind: type[T], document: Mapping[str, Any]) -> T:
     """The document as an object of this class."""
     return kind(
         **{

@@ -8,8 +8,6 @@ car, calls that wait (`watch`, `log`, `wait`), and all others. The wait for a th
 call's timeout.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time
@@ -17,7 +15,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial, wraps
 from types import TracebackType
-from typing import Any, Concatenate, Final, NoReturn, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, Final, NoReturn, cast
 
 from parkingd.client.answers import Event
 from parkingd.client.car_park import CarPark, Requests
@@ -37,11 +35,8 @@ waiting readers."""
 _CARS: Final = ("enter", "track", "exit", "back_out")
 _WAITING: Final = ("watch", "log", "wait")
 
-P = ParamSpec("P")
-T = TypeVar("T")
 
-
-def _awaited(
+def _awaited[**P, T](
     method: Callable[Concatenate[CarPark, P], T],
 ) -> Callable[Concatenate[AsyncCarPark, P], Coroutine[Any, Any, T]]:
     @wraps(method)
@@ -56,7 +51,7 @@ def _awaited(
     return awaited
 
 
-def _iterated(
+def _iterated[**P](
     method: Callable[Concatenate[CarPark, P], Events],
 ) -> Callable[Concatenate[AsyncCarPark, P], AsyncIterator[Event]]:
     @wraps(method)
@@ -144,7 +139,7 @@ class _Call:
     ) -> None:
         self._is_over.set()
 
-    async def run(self, act: Callable[[], T], wait_s: float, instead: Callable[[], T]) -> T:
+    async def run[T](self, act: Callable[[], T], wait_s: float, instead: Callable[[], T]) -> T:
         """Run ``act`` in a worker thread. If none is free within ``wait_s``, end the call and run
         ``instead`` here."""
         if self._connections.is_closed:

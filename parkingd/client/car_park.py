@@ -4,8 +4,6 @@ A write carries a request id, generated here unless the caller supplies one. It 
 key: the write takes effect once, however often and on whichever node it is retried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Iterable
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -19,10 +17,7 @@ from typing import (
     Concatenate,
     Final,
     Literal,
-    ParamSpec,
     Protocol,
-    TypeAlias,
-    TypeVar,
     cast,
     overload,
 )
@@ -118,35 +113,29 @@ reboots within a minute."""
 ISOLATION_TIME: Final = timedelta(seconds=30)
 INVITATION_TIME: Final = timedelta(hours=1)
 
-Mode: TypeAlias = Literal["open", "closed", "auto"]
-EventTypes: TypeAlias = list[str] | tuple[str, ...]
+Mode = Literal["open", "closed", "auto"]
+type EventTypes = list[str] | tuple[str, ...]
 """Not a `Sequence`, so that a type checker rejects a single string."""
 
-AnswerT = TypeVar("AnswerT", bound=Answer | Lot)
-P = ParamSpec("P")
-T_co = TypeVar("T_co", covariant=True)
 
-
-class _Request(Protocol[P, T_co]):
+class _Request[**P, T](Protocol):
     """The type of a method of `Requests`. It blocks in a `CarPark`, and is a coroutine function
     with the same arguments in an `AsyncCarPark`."""
 
     @overload
-    def __get__(
-        self, instance: None, owner: type, /
-    ) -> Callable[Concatenate[CarPark, P], T_co]: ...
+    def __get__(self, instance: None, owner: type, /) -> Callable[Concatenate[CarPark, P], T]: ...
     @overload
-    def __get__(self, instance: CarPark, owner: type, /) -> Callable[P, T_co]: ...
+    def __get__(self, instance: CarPark, owner: type, /) -> Callable[P, T]: ...
     @overload
     def __get__(
         self, instance: Requests, owner: type, /
-    ) -> Callable[P, Coroutine[Any, Any, T_co]]: ...
+    ) -> Callable[P, Coroutine[Any, Any, T]]: ...
 
 
-def _request(method: Callable[Concatenate[Requests, P], T_co]) -> _Request[P, T_co]:
+def _request[**P, T](method: Callable[Concatenate[Requests, P], T]) -> _Request[P, T]:
     """Declare a method as blocking in `CarPark` and as a coroutine in `AsyncCarPark`. This affects
     only the type checker."""
-    return cast("_Request[P, T_co]", method)
+    return cast("_Request[P, T]", method)
 
 
 class Requests:
@@ -809,7 +798,7 @@ class Requests:
             verb, args, timeout_s, self._is_wanted, waited_s=waited_s, **options
         )
 
-    def _ask(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
+    def _ask[AnswerT: Answer | Lot](self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         given = {key: value for key, value in args.items() if value is not None}
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S.get(verb, 0))
         return answer_of(kind, self._send(verb, given, timeout_s))
@@ -853,12 +842,14 @@ class Requests:
             raise error_of(found)
         return found
 
-    def _once(self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
+    def _once[AnswerT: Answer | Lot](self, kind: type[AnswerT], verb: str, **args: Any) -> AnswerT:
         """Send a request that must not be retried, and return its answer."""
         timeout_s = max(self._timeout_s, LONGER_TIMEOUTS_S.get(verb, 0))
         return answer_of(kind, self._send(verb, args, timeout_s, once=True))
 
-    def _change(self, kind: type[AnswerT], verb: str, request: str | None, **args: Any) -> AnswerT:
+    def _change[AnswerT: Answer | Lot](
+        self, kind: type[AnswerT], verb: str, request: str | None, **args: Any
+    ) -> AnswerT:
         try:
             id_ = request_id(request)
         except UsageError as error:

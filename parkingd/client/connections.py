@@ -13,8 +13,6 @@ Invariants: a request ends within its timeout, or when `close` is called; nothin
 that; every error is raised as `Refused` or `NoAnswer`.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The exceptions of the Python interface: a request was either rejected or not answered."""
 
-from __future__ import annotations
-
 from parkingd.errors import ParkingdError
 
 

@@ -3,8 +3,6 @@
 A reader holds a connection only while it waits for a page, so an abandoned reader costs nothing.
 """
 
-from __future__ import annotations
-
 import logging
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """The Python interface: `parkingd.connect`, `parkingd.connect_async` and their types."""
 
-from __future__ import annotations
-
 import logging
 import os
 

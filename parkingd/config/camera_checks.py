@@ -1,7 +1,5 @@
 """Finds cameras whose tables are valid, but whose messages cannot be recorded as intended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from parkingd.config.loading import Config

@@ -1,7 +1,5 @@
 """What an invitation says about the inviting node's settings, which a new machine should share."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.config.loading import Config

@@ -3,8 +3,6 @@
 A variable that is set but empty counts as unset.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import stat

@@ -7,8 +7,6 @@ higher layer replaces the list of a lower one.
 Invariant: nothing here writes to the disk or opens a socket.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import socket

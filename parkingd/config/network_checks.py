@@ -3,8 +3,6 @@
 `preflight` explains errors, faults and warnings.
 """
 
-from __future__ import annotations
-
 import errno
 import ipaddress
 from collections.abc import Iterator

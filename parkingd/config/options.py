@@ -1,7 +1,5 @@
 """The table of the daemon's settings: key, flag, variable, default and help text of each."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Iterable
 from dataclasses import dataclass

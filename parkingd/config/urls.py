@@ -4,8 +4,6 @@ A port that listens on one address has only that one. Any other port is shown at
 shared address, if there is one, so that a bookmark or a camera does not fail with this machine.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, Literal, NamedTuple
 

@@ -4,8 +4,6 @@ Invariants: an invalid value raises a `ConfigError` that gives its key, value an
 allowed; a secret never appears in a message.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ is in memory at a time. The copy is an open file without a name, so it vanishes 
 ends: after the last part, or after `IDLE_S` without a request.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

@@ -7,8 +7,6 @@ A call ends with its last page, at its timeout, when its client has left, or whe
 cancelled. In the last three cases the node learns that the request was abandoned.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from collections.abc import Callable

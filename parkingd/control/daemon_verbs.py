@@ -1,7 +1,5 @@
 """Handles the verbs that the daemon serves without its node, such as `version` and `backup`."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """Serves `group_report`, which joins the cars inside with the store's journal."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from parkingd.carpark.operator.queries.office import OfficeQueries

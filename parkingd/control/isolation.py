@@ -4,8 +4,6 @@ The protocol is not told, so it behaves as in any other partition. The daemon gi
 for its journal and its warnings, and adds the remaining time to the node's status.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from math import ceil

@@ -1,11 +1,8 @@
 """Adds the POSIX rule to each time zone that a command names, because a node reads no files."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import replace
 from functools import cache, partial
-from typing import TypeAlias
 
 from parkingd.core.lot.registers import TIME_ZONE
 from parkingd.core.remarks import Coded
@@ -15,7 +12,7 @@ from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule, SetTi
 from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.system.time_zones import stored_zone
 
-WithZone: TypeAlias = ListPlate | ListPlates | SetRule | SetTimetable
+WithZone = ListPlate | ListPlates | SetRule | SetTimetable
 
 
 def with_zone_rules(command: WithZone) -> WithZone:

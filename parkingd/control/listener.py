@@ -9,8 +9,6 @@ Only `Listener.close` blocks. For backpressure, a client is read only after its 
 were taken, so a flood queues in the kernel. So do new clients while descriptors are scarce.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import selectors

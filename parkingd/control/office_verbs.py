@@ -3,8 +3,6 @@
 While the disk stalls, both verbs answer without the journal, so that the page keeps its buttons.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections.abc import Callable

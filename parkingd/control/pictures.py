@@ -6,8 +6,6 @@ dropping the picture returns its memory to the system. A picture is shown with t
 has the same gate, plate and request id.
 """
 
-from __future__ import annotations
-
 import asyncio
 import mmap
 import os

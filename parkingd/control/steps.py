@@ -1,19 +1,14 @@
 """Long work on the event loop, in steps between which the lanes are served."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Generator
-from typing import TypeVar
 
 from parkingd.system.request_errors import fail_request
 
-_T = TypeVar("_T")
 
-
-def run_in_steps(
-    steps: Generator[None, None, _T],
-    then: Callable[[_T | None], None],
+def run_in_steps[T](
+    steps: Generator[None, None, T],
+    then: Callable[[T | None], None],
     is_wanted: Callable[[], bool] = lambda: True,
 ) -> None:
     """Run one step in each iteration of the loop, and pass the result to ``then``. After an

@@ -1,8 +1,6 @@
 """The annotation that says where a field appears in JSON: see `protocol.api.json_forms`. Some rows
 of responses are declared in this package, and need it too."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

@@ -7,8 +7,6 @@ sending it to another node, leaves a plain string.
 Invariant: the values disclose nothing that the sentence does not.
 """
 
-from __future__ import annotations
-
 from typing import Self
 
 

@@ -1,7 +1,5 @@
 """Writes values as TOML, which the standard library can only read."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Final

@@ -1,7 +1,5 @@
 """Connects the tokens and accounts of the node with the servers of its daemon."""
 
-from __future__ import annotations
-
 import secrets
 import string
 from collections.abc import Callable

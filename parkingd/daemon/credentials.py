@@ -3,8 +3,6 @@
 Each function raises ConfigError.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from ssl import SSLContext
 

@@ -5,8 +5,6 @@ responses and the timer do not wait for the next iteration, because an iteration
 small request.
 """
 
-from __future__ import annotations
-
 import asyncio
 
 from parkingd.control.server import ControlServer

@@ -4,8 +4,6 @@ Before the node gets the command, the plate's lines are read for the response. W
 recorded the erasure, its reply is withheld until the store has removed the plate from those lines.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

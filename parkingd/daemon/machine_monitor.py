@@ -4,8 +4,6 @@ It checks the addresses and network adapters, the supply of descriptors and disk
 the cameras can work. It also starts the daily backups, and restores a lock file that was removed.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

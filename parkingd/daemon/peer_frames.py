@@ -1,7 +1,5 @@
 """Converts between the frames of the transport and the messages of the node."""
 
-from __future__ import annotations
-
 import logging
 
 from parkingd.config import Config

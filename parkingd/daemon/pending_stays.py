@@ -1,7 +1,5 @@
 """Records the cars that a migration has found: see `storage.migrations.unfinished_merge`."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Requests the other machines' port for cameras, as a camera would, and reports the answers."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import Callable
@@ -43,7 +41,7 @@ async def _answers(port: ApiPort) -> bool:
                 return (await reader.read(4_096)).startswith(b"HTTP/")
             finally:
                 writer.transport.abort()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

@@ -11,8 +11,6 @@ Invariant: nothing here changes a file or takes a TCP port, so the checks can ru
 that uses the same configuration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

@@ -9,8 +9,6 @@ with a crash report, because a partly working daemon is worse than one that rest
 while one request is served does not get here: see `system.request_errors`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

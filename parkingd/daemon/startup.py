@@ -10,8 +10,6 @@ whichever part of the daemon raised it. Any other error is permanent and ends th
 status 2.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno
@@ -115,7 +113,7 @@ def _is_below_missing_mount(filename: object) -> bool:
         return False
     try:
         entries = [line.split() for line in FSTAB.read_text().splitlines()]
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     mounts = {entry[1] for entry in entries if len(entry) > 1 and not entry[0].startswith("#")}
     path = Path(filename).absolute()

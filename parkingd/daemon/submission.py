@@ -1,7 +1,5 @@
 """Submits requests to the node: those of the control server, and the daemon's own."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

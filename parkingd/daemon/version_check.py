@@ -8,8 +8,6 @@ old machine must not keep an upgraded car park from starting. The node refuses t
 (`membership.outdated_nodes`).
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

@@ -1,7 +1,5 @@
 """What the node learns of a camera's message, to log it and to show it in `cameras`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble

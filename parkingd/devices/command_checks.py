@@ -1,7 +1,5 @@
 """Finds the mistakes in the command of a general relay that a valid table can still have."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

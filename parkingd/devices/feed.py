@@ -1,8 +1,6 @@
 """Keeps the adapters of one daemon up to date with the replicated device settings, and decrypts
 (unseals) the passwords for them."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Mapping
 from dataclasses import replace

@@ -1,12 +1,10 @@
 """Reads the file of `devices apply`: checks its tables, and takes the passwords out of them."""
 
-from __future__ import annotations
-
 import secrets
 import ssl
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from parkingd.core.lot.device_tables import (
     CAMERAS,
@@ -44,7 +42,7 @@ _SELECTING_KEYS: Final = (
 )
 """The keys that decide which messages a camera takes."""
 
-Seal: TypeAlias = Callable[[str, Endpoint], tuple[str, str]]
+type Seal = Callable[[str, Endpoint], tuple[str, str]]
 """A function that seals the password of a device. It returns the name under which the password is
 stored, and the sealed text, which is empty if it is stored already."""
 
@@ -128,7 +126,7 @@ def _check_authorities(devices: Devices) -> None:
             )
         try:
             ssl.create_default_context(cadata=device.ca)
-        except (ssl.SSLError, TypeError, ValueError):
+        except ssl.SSLError, TypeError, ValueError:
             hint = "give the whole PEM certificate"
             raise UsageError(about_field("ca", f"{device.name}: ca is not valid"), hint) from None
 

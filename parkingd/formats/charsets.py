@@ -1,7 +1,5 @@
 """The character set that a Content-Type header declares."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -5,8 +5,6 @@ key is refused before the parser sees it. tomllib also returns values on which `
 fail: very deep tables and very long integers. The caller limits the size of the text.
 """
 
-from __future__ import annotations
-
 import re
 import tomllib
 from typing import Any, Final

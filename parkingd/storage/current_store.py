@@ -7,8 +7,6 @@ durable there, so no client waits for their local commit: such batches are delay
 milliseconds and share a commit. The order of batches is preserved.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -16,7 +14,7 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from queue import SimpleQueue
-from typing import BinaryIO, Final, TypeVar
+from typing import BinaryIO, Final
 
 from parkingd.errors import LocalError, StorageError
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
@@ -42,7 +40,6 @@ _PER_EVENT_META: Final = frozenset((META_CONTEXT, META_HYBRID, META_AGREED))
 
 _OUTGOING: Final = f"{DATABASE_FILE}.outgoing"
 
-_T = TypeVar("_T")
 
 _log = logging.getLogger("parkingd")
 
@@ -94,12 +91,12 @@ class CurrentStore:
             _log.warning("storage", extra={"values": {"warning": warning.text}})
         return stored
 
-    def load(self, stored: StoredState, decode: Callable[[StoredState], _T]) -> _T:
+    def load[T](self, stored: StoredState, decode: Callable[[StoredState], T]) -> T:
         """Return the result of ``decode`` for the state that `open` has returned. If ``decode``
         raises, the database counts as damaged: it is rebuilt, and decoded once more."""
         try:
             return decode(stored)
-        except (LocalError, MemoryError):
+        except LocalError, MemoryError:
             raise
         except Exception as error:
             if stored.fresh or not self.close():

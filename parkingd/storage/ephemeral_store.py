@@ -1,7 +1,5 @@
 """The store of a node with ``--ephemeral``. It has the methods of `SqliteStore`, and no disk."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from parkingd.errors import StorageError

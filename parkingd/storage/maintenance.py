@@ -4,8 +4,6 @@ the files that were set aside.
 All run in small units between commits. The store paces them: see `system.pace`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import sqlite3

@@ -3,14 +3,12 @@
 No request waits for new lines, and nothing is kept in memory.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, rfc3339
@@ -23,8 +21,6 @@ from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.counts_table import Counts
 from parkingd.storage.history.journal import ReplySink, line_document
 from parkingd.system.request_errors import fail_request
-
-_T = TypeVar("_T")
 
 REPLAYS_MAX: Final = 3
 """A replay may take seconds, and continues when its client has gone."""
@@ -112,10 +108,10 @@ class PastReader:
 
         self._store.store.finish_erasures(on_done)
 
-    def _replier(
-        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[_T], Document]
-    ) -> Callable[[_T | StorageError], None]:
-        def reply(found: _T | StorageError) -> None:
+    def _replier[T](
+        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[T], Document]
+    ) -> Callable[[T | StorageError], None]:
+        def reply(found: T | StorageError) -> None:
             if isinstance(found, StorageError):
                 sink.reply(handle, _failure(found))
                 return
@@ -126,7 +122,7 @@ class PastReader:
                 return
             sink.reply_document(handle, kind, body)
 
-        def on_done(found: _T | StorageError) -> None:
+        def on_done(found: T | StorageError) -> None:
             with contextlib.suppress(RuntimeError):  # The event loop has closed.
                 self._loop.call_soon_threadsafe(reply, found)
 

@@ -22,8 +22,6 @@ that stalls for some seconds on every write would make the node release and recl
 time.
 """
 
-from __future__ import annotations
-
 import sqlite3
 import threading
 import time
@@ -32,7 +30,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from queue import Empty, SimpleQueue
-from typing import Any, Final, Generic, TypeAlias, TypeVar, assert_never
+from typing import Any, Final, assert_never
 
 from parkingd.errors import StorageError
 from parkingd.protocol.api.effects import Persist, StoredState
@@ -89,26 +87,25 @@ FINISH_SHARE: Final = 0.8
 
 _ERASE: Final = "erase the plate from the journal"
 
-_T = TypeVar("_T")
 
-OnFact: TypeAlias = Callable[[Fact], None]
-OnCounts: TypeAlias = Callable[[Counts | StorageError], None]
-OnPast: TypeAlias = Callable[[PastAnswer | StorageError], None]
-OnErased: TypeAlias = Callable[[StorageError | None], None]
-OnLines: TypeAlias = Callable[[LineSlice | StorageError], None]
+type OnFact = Callable[[Fact], None]
+type OnCounts = Callable[[Counts | StorageError], None]
+type OnPast = Callable[[PastAnswer | StorageError], None]
+type OnErased = Callable[[StorageError | None], None]
+type OnLines = Callable[[LineSlice | StorageError], None]
 
 
 @dataclass(slots=True)
-class _Work(Generic[_T]):
+class _Work[T]:
     """Work on the history, which may take many transactions."""
 
     what: str
-    start: Callable[[History], Steps[_T]]
-    on_done: Callable[[_T | StorageError], None]
+    start: Callable[[History], Steps[T]]
+    on_done: Callable[[T | StorageError], None]
     is_background: bool = False
     """No client waits for it."""
     adds_copies: bool = False
-    begun: tuple[History, Steps[_T]] | None = None
+    begun: tuple[History, Steps[T]] | None = None
     cpu_s: float = 0.0
     """The processor time that it has taken in the background."""
 
@@ -121,7 +118,7 @@ class _Damage:
     reason: str
 
 
-_Job: TypeAlias = BackupJob | _Work[Any] | _Damage
+type _Job = BackupJob | _Work[Any] | _Damage
 """Work that the writer thread does between two commits."""
 
 
@@ -568,7 +565,7 @@ class SqliteStore:
                 assert_never(job)
         self._latency.end()
 
-    def _work(self, job: _Work[_T]) -> None:
+    def _work[T](self, job: _Work[T]) -> None:
         """Run steps of this job in one transaction, and requeue it if it has more."""
         if self._taken and job.adds_copies:  # A copy must not overtake the own line of its event.
             job.on_done(StorageError(f"cannot {job.what}: the disk of this node is failing"))
@@ -576,7 +573,7 @@ class SqliteStore:
         database = self._database
         began_cpu_s = time.thread_time()
         self._pace.begin_step()
-        results: list[_T | StorageError] = []
+        results: list[T | StorageError] = []
         try:
             if job.begun is None or job.begun[0] is not database.history:
                 job.begun = database.history, job.start(database.history)

@@ -4,8 +4,6 @@ By default it raises its thresholds to the largest block that was ever freed: se
 one password hash of 16 MiB, the heap of each thread would keep up to 32 MiB that nothing uses.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The clocks of this machine, read in one place."""
 
-from __future__ import annotations
-
 import os
 import time
 from contextlib import suppress
@@ -40,7 +38,7 @@ def boot_id() -> str:
     """The kernel's identifier of the current boot; empty if the system provides none."""
     try:
         return _BOOT_ID.read_text("ascii").strip()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

@@ -1,7 +1,5 @@
 """Adapts Python's garbage collector to the daemon, which makes few reference cycles."""
 
-from __future__ import annotations
-
 import contextlib
 import gc
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The file descriptor limit of this process, and the detection of a shortage."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os

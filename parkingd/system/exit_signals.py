@@ -6,8 +6,6 @@ A signal ends the command by an exception, which Python raises between any two i
 or drops a `Popen` therefore defers the signals.
 """
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Decides whether SIGHUP stops the daemon, and protects a starting daemon from it."""
 
-from __future__ import annotations
-
 import os
 import signal
 

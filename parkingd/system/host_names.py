@@ -4,15 +4,13 @@ The name is resolved on another thread, and the last result is used meanwhile. A
 keeps that result.
 """
 
-from __future__ import annotations
-
 import socket
 import threading
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.system.clock import boot_ms
 
-Target: TypeAlias = tuple[socket.AddressFamily, tuple[object, ...]]
+type Target = tuple[socket.AddressFamily, tuple[object, ...]]
 """An address family, and an address for ``socket.connect``."""
 
 LOOKUP_INTERVAL_MS: Final = 10_000
@@ -67,7 +65,7 @@ class HostName:
     def _resolve(self, flags: int = 0) -> bool:
         try:
             found = socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM, flags=flags)
-        except (OSError, ValueError):
+        except OSError, ValueError:
             return False
         self._targets = [(family, target) for family, _, _, _, target in found]
         return True

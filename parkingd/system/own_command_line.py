@@ -1,7 +1,5 @@
 """Hides secrets in this process's command line, which other users can see with `ps`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 
@@ -30,5 +28,5 @@ def hide_values(*flags: str) -> None:
                     words[place] = name + equals + b"*" * len(value)
             memory.seek(start)
             memory.write(b"\0".join(words))
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return

@@ -7,8 +7,6 @@
    does not rest: a client waits for its result, or decisions need it.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -4,8 +4,6 @@ Each function raises the OSError that the real operation would raise, so that it
 transient error from a permanent one.
 """
 
-from __future__ import annotations
-
 import errno
 import os
 import socket
@@ -54,7 +52,7 @@ def is_port_privileged(port: int) -> bool:
             return False
         status = Path("/proc/self/status").read_text()
         return not int(status.partition("CapEff:")[2].split()[0], 16) & _CAP_NET_BIND_SERVICE
-    except (OSError, ValueError, IndexError):
+    except OSError, ValueError, IndexError:
         return False
 
 

@@ -3,8 +3,6 @@
 ``select.select`` is no substitute, because it refuses descriptors above 1023.
 """
 
-from __future__ import annotations
-
 import math
 import select
 import selectors

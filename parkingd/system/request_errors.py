@@ -3,8 +3,6 @@
 Each entrance catches such an exception, calls `fail_request`, and sends the failure to its client.
 """
 
-from __future__ import annotations
-
 import logging
 import traceback
 from typing import Final

@@ -11,8 +11,6 @@ Without ``NOTIFY_SOCKET`` nothing is sent.
 Source: sd_notify(3), sd_watchdog_enabled(3).
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import socket

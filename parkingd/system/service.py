@@ -4,8 +4,6 @@ Hints are written for a daemon that is started by hand. The author of a hint add
 the service with `for_service`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

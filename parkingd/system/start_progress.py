@@ -5,8 +5,6 @@ A thread therefore extends the timeout for as long as the process uses the proce
 hangs, for example on a dead disk, uses none and still times out.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Iterator

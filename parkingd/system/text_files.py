@@ -6,8 +6,6 @@ programs end lines with a carriage return alone.
 An environment file that was saved on Windows leaves a carriage return at the end of each value.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 

@@ -4,8 +4,6 @@ The daemon and parkingd-ctl make the car park's zone their local time, with `use
 client never does, because the process is not its own.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import struct
@@ -72,7 +70,7 @@ def _loaded(rule: str, path: str | None) -> tzinfo:
             return zone_of_rule(rule)
         with open(path, "rb") as file:
             return ZoneInfo.from_file(file)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return UTC  # As in the C library.
 
 
@@ -105,7 +103,7 @@ def stored_zone(zone: str, environ: Mapping[str, str]) -> str:
             return "UTC UTC0"
         stored = zone if path is None else f"{zone} {_rule_in(path, zone)}".strip()
         offset_at(stored, 0)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         stored = ""
     if not 0 < len(stored) <= ZONE_LENGTH_MAX:
         hint = "give a name such as Europe/Berlin; the packages tzdata and tzdata-legacy have them"

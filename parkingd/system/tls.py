@@ -4,8 +4,6 @@
 extension keyUsage, and ``openssl req -x509`` makes such an authority.
 """
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 from typing import Final

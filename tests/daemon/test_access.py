@@ -1,7 +1,5 @@
 """Replicated tokens on a real daemon: without a token file, and after a restore."""
 
-from __future__ import annotations
-
 import shutil
 
 import pytest

@@ -1,7 +1,5 @@
 """The HTTP API of real daemons: roles, keys, limits, errors, TLS."""
 
-from __future__ import annotations
-
 import json
 import select
 import ssl

@@ -3,8 +3,6 @@
 Every plate of the record contains `MARK`, except those that the lane itself sends.
 """
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A camera's message of real length is recorded, and every node shows it."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.devices import LOOP, TAG_READER

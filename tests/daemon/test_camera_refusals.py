@@ -1,7 +1,5 @@
 """A camera that works is not reported as refused."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

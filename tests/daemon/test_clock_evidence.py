@@ -1,7 +1,5 @@
 """A daemon on a machine that waits for its time server."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

@@ -1,7 +1,5 @@
 """Replicated devices on real daemons."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 

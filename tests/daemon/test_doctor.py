@@ -1,7 +1,5 @@
 """The bug report of `doctor`, from a real daemon."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

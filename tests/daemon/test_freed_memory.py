@@ -1,7 +1,5 @@
 """A daemon returns large blocks of memory to the kernel."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from tests.support.harness import Cluster

@@ -1,7 +1,5 @@
 """`parkingd-ctl isolate` partitions real daemons on one machine."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from datetime import timedelta

@@ -1,7 +1,5 @@
 """The journal of a real daemon: following, expiry, invalid requests and lagging readers."""
 
-from __future__ import annotations
-
 import sqlite3
 import time
 from contextlib import closing

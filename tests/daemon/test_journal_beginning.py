@@ -1,7 +1,5 @@
 """An answer from the journal says where the journal begins, if its period begins earlier."""
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import sys

@@ -1,7 +1,5 @@
 """The list of known plates on three shared real daemons."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

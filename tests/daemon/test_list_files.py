@@ -1,7 +1,5 @@
 """Renewing, exporting and replacing tickets with `parkingd-ctl list`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A node loads only what it can need, and loads that before its first car."""
 
-from __future__ import annotations
-
 import re
 import socket
 import sys

@@ -1,7 +1,5 @@
 """The nightly import of the guide, typed as it stands there."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

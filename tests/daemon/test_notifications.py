@@ -1,7 +1,5 @@
 """Notifications from a real daemon to a real SMTP server and a webhook."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The office's port of a real daemon: links, sessions and forged requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

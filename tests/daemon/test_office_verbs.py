@@ -1,7 +1,5 @@
 """`office`, `search` and `let-in` on real daemons: each node shows the cars of all nodes."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import quote
 

@@ -1,7 +1,5 @@
 """`--check-config` refuses what a start refuses or what cannot work, and changes nothing."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 import subprocess

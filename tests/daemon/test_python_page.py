@@ -1,7 +1,5 @@
 """The examples of docs/programs/python.md work with a real daemon, and a restart loses no call."""
 
-from __future__ import annotations
-
 import doctest
 import re
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Valid and invalid requests and their responses, on three shared real daemons."""
 
-from __future__ import annotations
-
 import json
 import signal
 import time

@@ -1,7 +1,5 @@
 """parkingd-ctl without --name, on a machine with several daemons."""
 
-from __future__ import annotations
-
 import io
 import signal
 from contextlib import redirect_stderr

@@ -1,7 +1,5 @@
 """This version restores a backup of every release. `make_samples` has kept their files."""
 
-from __future__ import annotations
-
 import gzip
 import json
 

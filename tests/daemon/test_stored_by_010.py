@@ -6,8 +6,6 @@ for an older one but had not joined that one yet, so its cars are still waiting 
 again.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

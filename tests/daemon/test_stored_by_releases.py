@@ -7,8 +7,6 @@ corrected by misread exits and by hand; from 0.4.0 on also a ticket with a holde
 `tests.system.strong.test_stored_by_releases` opens the first in the admission mode strong.
 """
 
-from __future__ import annotations
-
 import json
 from hashlib import blake2b
 

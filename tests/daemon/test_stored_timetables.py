@@ -1,7 +1,5 @@
 """Data directories with timetables and holidays, made by `make_samples`."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.samples import Sample

@@ -1,7 +1,5 @@
 """The commands and the screens of timetables."""
 
-from __future__ import annotations
-
 import json
 import re
 from datetime import UTC, datetime, timedelta

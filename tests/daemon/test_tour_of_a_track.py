@@ -1,7 +1,5 @@
 """The README's `track` runs the functions that the tour names for it, on real daemons."""
 
-from __future__ import annotations
-
 import sys
 from itertools import count
 from pathlib import Path

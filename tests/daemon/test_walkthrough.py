@@ -1,7 +1,5 @@
 """The first steps of the README with three real nodes: a car outlives the node that recorded it."""
 
-from __future__ import annotations
-
 import signal
 
 from tests.support.harness import Cluster, agree

@@ -15,8 +15,6 @@ Exit status: 0 all passed, 128 no convergence, 129 a safety violation, 127 a cra
 With ``--plant``: 0 if the bug was caught, 1 if not. A crash does not count as caught.
 """
 
-from __future__ import annotations
-
 import argparse
 import multiprocessing
 import re

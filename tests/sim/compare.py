@@ -6,8 +6,6 @@ Both play the same seeds, each with its own simulator, and the parts of their di
 Exit status: 0 if the digests are equal or only the messages for people differ, 1 otherwise.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import subprocess

@@ -4,11 +4,9 @@ The history that a seed draws changes with the simulator and with the product. S
 corpus may no longer reproduce its bug, and is not a regression test: a scripted test is.
 """
 
-from __future__ import annotations
+from typing import Final
 
-from typing import Final, TypeAlias
-
-Seed: TypeAlias = tuple[str, int] | tuple[str, int, str]
+type Seed = tuple[str, int] | tuple[str, int, str]
 """The values of ``--tier``, ``--seed`` and ``--world``."""
 
 GATE_SEEDS: Final = {

@@ -5,13 +5,11 @@ from the same seed. There is one generator per concern, so that an extra draw in
 change the others.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import dataclass, fields
 from enum import StrEnum
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 HEAL_MS_MAX = 60_000
 """How long a healed cluster may take to converge."""
@@ -201,7 +199,7 @@ class Options:
         return " ".join(shown)
 
 
-Enable: TypeAlias = Callable[[Options, random.Random], Options]
+type Enable = Callable[[Options, random.Random], Options]
 
 
 class Choice(NamedTuple):

@@ -1,7 +1,5 @@
 """One simulation run: traffic and faults, after which the healed cluster must converge."""
 
-from __future__ import annotations
-
 import gc
 import traceback
 from collections.abc import Callable

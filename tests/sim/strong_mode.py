@@ -13,8 +13,6 @@ whose limit changes, and no admission may exceed it.
 Seeds range from twelve busy seconds to ten quiet minutes with longer faults.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 import sys

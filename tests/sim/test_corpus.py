@@ -1,7 +1,5 @@
 """Which seeds the simulator's command plays."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

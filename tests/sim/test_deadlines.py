@@ -1,7 +1,5 @@
 """A node caches its next deadline between calls. No component may have work due earlier."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.node.schedule import Schedule

@@ -1,7 +1,5 @@
 """The digest notices a change of each kind of output, and only in the part for that kind."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.effects import Persist, Reply

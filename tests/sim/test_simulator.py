@@ -1,7 +1,5 @@
 """The simulator itself: it is deterministic, its checkers can fail, and some seeds pass."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

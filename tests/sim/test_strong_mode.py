@@ -1,7 +1,5 @@
 """Strong mode under faults. `.ci/run` and `.ci/search` play more seeds."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.admission import strong

@@ -1,7 +1,5 @@
 """The seeds of each tier draw the faults of the fault model, and no others."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from statistics import median
 

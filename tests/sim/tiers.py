@@ -5,8 +5,6 @@ present can mask the bugs that the others would find. Each has its own random ge
 not affect the draws of the others.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection
 from dataclasses import replace

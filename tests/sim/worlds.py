@@ -3,8 +3,6 @@
 None is a fault, but the worlds with a barrier add faults of its own to an episode.
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

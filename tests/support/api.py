@@ -1,7 +1,5 @@
 """The HTTP API of a real daemon: its tokens, a client, and sample cameras."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Certificates for tests, made without the program openssl."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
 from pathlib import Path

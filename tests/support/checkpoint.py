@@ -4,8 +4,6 @@
 original. A checkpoint is a pickle that never leaves the process, and so can refer to code.
 """
 
-from __future__ import annotations
-
 import io
 import pickle
 from enum import Enum

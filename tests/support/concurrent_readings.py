@@ -1,7 +1,5 @@
 """Plays readings at scripted nodes that do not hear from each other meanwhile."""
 
-from __future__ import annotations
-
 from tests.support.scripted import Box, Stage
 
 

@@ -1,7 +1,5 @@
 """A real control server in its own thread, backed by a fake node."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Two scripted nodes that live through days. Cars come in at the first, and leave at the second."""
 
-from __future__ import annotations
-
 from parkingd.devices.file import read_file
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command

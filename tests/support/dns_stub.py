@@ -5,8 +5,6 @@ determines the response: bytes, silence or a connection reset. Queries are recor
 Unconfigured names do not exist. Like a real server, it truncates responses too long for UDP.
 """
 
-from __future__ import annotations
-
 import errno
 import socket
 import socketserver

@@ -1,7 +1,5 @@
 """A pytest plugin that lets ``--durations`` list the slowest files too."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from itertools import chain
 

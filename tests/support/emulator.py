@@ -4,8 +4,6 @@ An unknown sequence is an error, so the tests also document what a terminal must
 characters take two columns, as in a real terminal.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 

@@ -1,7 +1,5 @@
 """A daemon that commits erasures and never finishes them, as if its journal had no end."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.support.harness import COMMAND

@@ -3,8 +3,6 @@
 `tests/system/strong` sends the same requests to a real etcd.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from base64 import b64decode, b64encode

@@ -1,7 +1,5 @@
 """A model of a barrier that checks fencing tokens."""
 
-from __future__ import annotations
-
 from parkingd.core.lot.gates import FencingToken
 
 

@@ -5,8 +5,6 @@ command line, in its parent, in the modules that are loaded, and in sharing the 
 the other forks. Tests of these, and of the start itself, need a `Cluster` that does not fork.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import multiprocessing.connection
 import os

@@ -12,8 +12,6 @@ boxes and the failed readings are invented.
 The comparison of pixels, which keeps a car stationary for longer, is reduced to one frame's delay.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ no log has a traceback. `ctl` runs parkingd-ctl in this process, which takes a t
 `ctl_process` runs the real command. `run_here` and `run` do the same for parkingd.
 """
 
-from __future__ import annotations
-
 import atexit
 import io
 import json

@@ -1,7 +1,5 @@
 """The HTTP client of the tests and the benchmark. Tests of malformed bytes use raw sockets."""
 
-from __future__ import annotations
-
 import json
 import ssl
 from collections.abc import Mapping

@@ -7,8 +7,6 @@ A word in a mailbox, a user name, a path, a topic or a chat makes a server misbe
 and ``once429`` give that status, and ``after6s`` delays the response.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import email.policy

@@ -1,7 +1,5 @@
 """A fake daemon that serves only a journal, whose events the test supplies."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

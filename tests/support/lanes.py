@@ -5,8 +5,6 @@ many clocks. A merge follows the steps of `Mediator`: both lanes process the oth
 the smaller lot id, exchange events, and apply the merge rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random

@@ -1,7 +1,5 @@
 """Two scripted nodes of a car park in which a group has a limit."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.commands import ReadLot
 from parkingd.protocol.api.outcomes import Lot
 from tests.support.counted_lot import PLATES, CountedLot

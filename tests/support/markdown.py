@@ -1,7 +1,5 @@
 """Reads the code blocks and shell commands of a page."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import cache

@@ -1,10 +1,8 @@
 """The product's `History` on a database in memory, without the store's thread."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Callable
-from typing import Self, TypeVar
+from typing import Self
 
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.values.past import PastAnswer, PastQuery
@@ -15,16 +13,14 @@ from parkingd.storage.history.counts_table import (
 )
 from parkingd.storage.history.history import HISTORY_SCHEMA, History
 
-_T = TypeVar("_T")
 
-
-def run_steps(steps: Steps[_T]) -> _T:
+def run_steps[T](steps: Steps[T]) -> T:
     """Run all steps at once."""
     try:
         while True:
             next(steps)
     except StopIteration as end:
-        result: _T = end.value
+        result: T = end.value
         return result
 
 

@@ -1,10 +1,7 @@
 """Situations in which lots merge, and the settings that each must end with."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import combinations
-from typing import TypeAlias
 
 from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
 from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
@@ -13,8 +10,8 @@ from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, 
 
 YEARS_MS = 10 * 365 * DAY_MS
 CLOCKS = {"right": 0, "behind": -YEARS_MS, "ahead": YEARS_MS}
-Lanes: TypeAlias = list[Lane]
-Situation: TypeAlias = Callable[[Clock, int], list[Lanes]]
+type Lanes = list[Lane]
+type Situation = Callable[[Clock, int], list[Lanes]]
 """Creates the lots. The number is the clock skew of the less used lot, in milliseconds."""
 LANES = ("lane-1", "lane-2", "lane-3")
 

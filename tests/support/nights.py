@@ -1,7 +1,5 @@
 """A scripted site that is switched off every night, and what a car costs there."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A client of the office's port that behaves like its page."""
 
-from __future__ import annotations
-
 import ssl
 from contextlib import closing
 

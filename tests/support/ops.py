@@ -1,7 +1,5 @@
 """The ops port of a real daemon, and the labels of its metrics."""
 
-from __future__ import annotations
-
 from tests.support.harness import Daemon
 from tests.support.http import Response, fetch
 

@@ -1,7 +1,5 @@
 """The ops port on a real socket, backed by an echo handler or by a scripted node."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading

@@ -1,7 +1,5 @@
 """Every sentence that names another car's plate."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api import other_plates as said
 
 OWN, OTHER = "AB123", "QX71"

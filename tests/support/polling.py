@@ -1,14 +1,11 @@
 """Polling with a deadline: the one way in which a test waits for a process, a thread or a task."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable, Iterator
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
-ValueT = TypeVar("ValueT")
-Description: TypeAlias = str | Callable[[], str]
+type Description = str | Callable[[], str]
 """A description of the awaited condition. A function is called only at the deadline, so it can
 report the last state.
 """
@@ -22,7 +19,7 @@ so a busy machine takes longer and does not fail.
 FIRST_PAUSE_S: Final = 0.002
 
 
-def until(
+def until[ValueT](
     condition: Callable[[], ValueT],
     what: Description = "the condition holds",
     timeout_s: float = TIMEOUT_S,
@@ -36,7 +33,7 @@ def until(
     return value
 
 
-async def until_async(
+async def until_async[ValueT](
     condition: Callable[[], ValueT],
     what: Description = "the condition holds",
     timeout_s: float = TIMEOUT_S,

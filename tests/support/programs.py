@@ -1,7 +1,5 @@
 """How tests call other programs, which a minimal machine may lack."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Runs lines of the manual as the shell of a reader does, which goes on after a failure."""
 
-from __future__ import annotations
-
 from typing import Final
 
 CLOSED: Final = 99

@@ -1,7 +1,5 @@
 """Scripted lots with rules for known plates."""
 
-from __future__ import annotations
-
 from parkingd.core.events.terms import NO_TERMS, Terms
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.documents import to_document

@@ -1,7 +1,5 @@
 """Sample documents: those that the manual shows, and an outcome with every kind of field."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from typing import Annotated

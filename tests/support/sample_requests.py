@@ -1,7 +1,5 @@
 """Valid requests of every verb, and plates for batches of requests."""
 
-from __future__ import annotations
-
 from random import Random
 
 from parkingd.core.events.terms import Terms

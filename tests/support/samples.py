@@ -4,8 +4,6 @@ The wall clock of a daemon that opens a sample is set back to five minutes after
 journal line, since request ids are kept for a day and the journal for some weeks.
 """
 
-from __future__ import annotations
-
 import fcntl
 import json
 import os

@@ -3,8 +3,6 @@
 It is stricter than a validator: a field that the schema does not describe is an error too.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -9,14 +9,12 @@ machine stays up and refuses connections. A paused node does nothing, and its me
 until `Box.wake`. Every message is encoded when it is sent and decoded when it arrives.
 """
 
-from __future__ import annotations
-
 import pickle
 import random
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from typing import ClassVar, TypeVar
+from typing import ClassVar
 
 from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.node.node import Node
@@ -54,9 +52,6 @@ from tests.support.checkpoint import Checkpoint
 CLUSTER = "scripted"
 PORT, PUB_PORT = 7744, 7745
 WALL_MS = 1_790_000_000_000
-
-M = TypeVar("M")
-O = TypeVar("O", bound=Outcome)  # noqa: E741 - an outcome
 
 
 @dataclass(frozen=True)
@@ -191,7 +186,7 @@ class Box:
         self.node.abandon({handle}, self.now)
         self.take()
 
-    def ask(self, command: Command, kind: type[O], wait_ms: int = 5_000) -> O:
+    def ask[O: Outcome](self, command: Command, kind: type[O], wait_ms: int = 5_000) -> O:
         """Submit a request that is answered at once, and return its response."""
         outcome = self.answer(self.submit(command, wait_ms))
         assert isinstance(outcome, kind), outcome
@@ -348,7 +343,7 @@ class Box:
         """The published journal lines of these types; all lines if no type is given."""
         return [line for line in self.journal if not types or line.type in types]
 
-    def has_sent(self, kind: type[M]) -> list[M]:
+    def has_sent[M](self, kind: type[M]) -> list[M]:
         """Every message of this kind sent so far, delivered or not."""
         return [message for message in self.sent if isinstance(message, kind)]
 

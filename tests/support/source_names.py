@@ -1,7 +1,5 @@
 """The names that the source defines, for the tests that check references to it."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections import defaultdict

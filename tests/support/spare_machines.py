@@ -1,7 +1,5 @@
 """Scripted machines that found a lot of their own, and are then plugged into a car park."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.commands import Command
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.outcomes import Change

@@ -5,8 +5,6 @@ socket of the product, whose options the arguments override. It prints ``survive
 Nothing signals that libzmq's I/O thread has seen a reset, so the scenarios have to sleep.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import select

@@ -1,7 +1,5 @@
 """The base class of fake daemons: a lock, a control socket and a thread that serves it."""
 
-from __future__ import annotations
-
 import threading
 from pathlib import Path
 

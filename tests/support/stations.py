@@ -1,7 +1,5 @@
 """Transports that record everything they receive, for the transport tests."""
 
-from __future__ import annotations
-
 import asyncio
 import random
 import socket

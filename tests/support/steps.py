@@ -1,7 +1,5 @@
 """Steps that the scripted tests of several parts of the node share."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcomes import Decision
 from tests.support.scripted import Box, Stage

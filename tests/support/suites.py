@@ -8,8 +8,6 @@ The plugin adds two markers. A test with a reason gets ``search`` and ``slow``, 
 ``testpaths`` gets ``slow``. A run that names files, folders or markers gets exactly those.
 """
 
-from __future__ import annotations
-
 import pytest
 
 REASONS = ("draws_at_random", "needs_containers", "takes_minutes")

@@ -1,7 +1,5 @@
 """Writes and reads the ticket of one plate at a scripted node. Days count from today."""
 
-from __future__ import annotations
-
 from parkingd.core.cars.plate_list import ticket_of
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command

@@ -1,7 +1,5 @@
 """Weekly hours on scripted nodes."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from tests.sim.models.entrances import Entrances

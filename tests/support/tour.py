@@ -1,7 +1,5 @@
 """Reads the stops of the tour, and finds the code that they name."""
 
-from __future__ import annotations
-
 import ast
 import re
 

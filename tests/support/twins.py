@@ -1,7 +1,5 @@
 """A message that makes a running node take a new replica id."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd import __version__

@@ -1,7 +1,5 @@
 """A ZeroMQ context for the sockets of tests, which always terminates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

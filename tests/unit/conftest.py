@@ -1,7 +1,5 @@
 """Fixtures for scripted tests: an empty cluster, and two nodes in it."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.scripted import Box, Stage

@@ -4,8 +4,6 @@ Each figure is printed with its target, if it has one. A missed target is not a 
 status is 1 only if a run itself failed.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import signal

@@ -6,8 +6,6 @@ that two of three requests are forwarded. Afterwards every reply is compared wit
 node.
 """
 
-from __future__ import annotations
-
 import resource
 import time
 from collections import Counter

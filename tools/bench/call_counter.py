@@ -11,8 +11,6 @@ Two costs would make a count unrepeatable, and are left out:
   Their cost depends on the time of day, and on which car is in flight.
 """
 
-from __future__ import annotations
-
 import mmap
 import os
 import runpy

@@ -5,8 +5,6 @@ so that no two share a commit or a frame on any machine. The calls of an equally
 subtracted. Each case has a new site, whose nodes count their journals once, after the last car.
 """
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Test data for the benchmark: realistic plates and incompressible request ids."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Sequence
 from itertools import islice

@@ -1,7 +1,5 @@
 """Compares two versions in alternating runs, so that a change of the machine's speed hits both."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from statistics import median

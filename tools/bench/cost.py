@@ -10,8 +10,6 @@ the checkpoints is measured before, with many cars in quick succession, and adde
 request id expires meanwhile. The values of a figure are those of the three nodes, from one run.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack

@@ -13,8 +13,6 @@ cases. Event lines are pushed.
 A partition needs a network namespace for each node, which needs root.
 """
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

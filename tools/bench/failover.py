@@ -9,8 +9,6 @@ A node that dies too often is given no more gates, so each lot is used for a few
 each death, all nodes must agree and the gates must be balanced.
 """
 
-from __future__ import annotations
-
 import signal
 import time
 from collections import Counter

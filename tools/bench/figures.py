@@ -1,7 +1,5 @@
 """The results of the benchmark, each with its target and an optional baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from statistics import median

@@ -1,7 +1,5 @@
 """Gates as the nodes show them: which node serves which gate, and whether all nodes agree."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """The wrong decisions that camera errors and vans cause at a group's limit, on a scripted node."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tests.sim.month.company import DAYS, LIMIT, Scenario, play

@@ -3,8 +3,6 @@
 The cost per car and per exit should be the same at both sizes.
 """
 
-from __future__ import annotations
-
 import time
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

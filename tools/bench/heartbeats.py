@@ -3,8 +3,6 @@
 All nodes share the processors of one machine, so a cluster of 40 also stresses failure detection.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Idle traffic: the bytes that two idle, synchronized nodes send each other."""
 
-from __future__ import annotations
-
 import time
 from itertools import permutations
 from typing import Final

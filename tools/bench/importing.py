@@ -4,8 +4,6 @@ Memory is the resident set size, read before the import and again once it has se
 was trimmed. No garbage collection is forced.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -6,8 +6,6 @@ An acknowledged write proves the latter, because the disk commits in order. The 
 payload that the joiner has received by then, including handshakes and unsolicited messages.
 """
 
-from __future__ import annotations
-
 import time
 from datetime import datetime
 from typing import Final

@@ -3,8 +3,6 @@
 Each post has a new connection, and its time begins before that. The relay's own log gives the end.
 """
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Three nodes, and a gate with a camera and the stand-in relay of `examples/relay.py`."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -5,8 +5,6 @@ measurement. One process talks to all three nodes and times them with one monoto
 of B and C counts, and a reply that precedes the acknowledgement counts as 0.
 """
 
-from __future__ import annotations
-
 import time
 from random import Random
 from statistics import quantiles

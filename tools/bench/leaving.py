@@ -4,8 +4,6 @@ While it leaves, cars arrive at all gates through the remaining nodes. The repli
 node are counted separately, because it reports that it is leaving.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from typing import Final

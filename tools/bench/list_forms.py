@@ -1,7 +1,5 @@
 """Lists of cars in the forms that spreadsheets, cameras and other programs write."""
 
-from __future__ import annotations
-
 import time
 from datetime import UTC, datetime, timedelta
 from itertools import islice

@@ -5,8 +5,6 @@ The file has plate, gate and time. Processor time covers the command and all thr
 The other forms of a list (`list_forms`) are each imported into one new node.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """Describes the machine and the software on which the benchmark runs."""
 
-from __future__ import annotations
-
 import os
 import platform
 import sqlite3

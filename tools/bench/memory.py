@@ -4,8 +4,6 @@ Everything is the three ports, multicast DNS, a camera, a relay with a password,
 reading and five sign-ins over HTTPS. The values of a figure are those of three nodes, from one run.
 """
 
-from __future__ import annotations
-
 import shutil
 from contextlib import ExitStack
 from pathlib import Path

@@ -3,8 +3,6 @@
 ``python -m tools.bench.minimal_lane FILE RELAY`` prints its address, and serves until it is killed.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from http import HTTPStatus

@@ -3,8 +3,6 @@
 Each run has a process of its own, because the leaping clock replaces that of the client too.
 """
 
-from __future__ import annotations
-
 import time
 from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context

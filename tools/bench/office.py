@@ -6,8 +6,6 @@ admitted or denied at one node is awaited at another; the figure adds the second
 wait until it asks again.
 """
 
-from __future__ import annotations
-
 import ssl
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Processor time that serves no car: the start of a node, and keepalived's check of it."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from contextlib import ExitStack, closing

@@ -6,8 +6,6 @@ Meanwhile a car arrives every 50 ms, at the gates and the two nodes in turn. The
 counts of the two nodes differ afterwards.
 """
 
-from __future__ import annotations
-
 import sqlite3
 import time
 from collections.abc import Iterator

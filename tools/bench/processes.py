@@ -4,8 +4,6 @@ Nodes bind to their default ports on loopback, or each to the address of its own
 discover each other through the runtime directory. Multicast DNS is off by default.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Reads: all cars through the control socket, and the run time of one parkingd-ctl command."""
 
-from __future__ import annotations
-
 import subprocess
 import time
 from typing import Final

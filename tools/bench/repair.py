@@ -10,8 +10,6 @@ This module runs itself again inside the namespace (`unshare`), which needs root
 Without either, the row is not measured.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -4,8 +4,6 @@ The time includes the child process that derives the keys. Before each stop the 
 journal, so the start finds no work that is left over from filling it.
 """
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator
 from itertools import chain, count

@@ -1,7 +1,5 @@
 """Scrapes: the latency of `/metrics` at one node of a larger cluster."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -1,7 +1,5 @@
 """How long a camera with one address is not served, with `examples/keepalived.conf`."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from contextlib import closing

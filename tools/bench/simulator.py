@@ -3,8 +3,6 @@
 The seeds are those of the tier site, except for the number of nodes. Runs include the checkers.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

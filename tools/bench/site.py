@@ -1,7 +1,5 @@
 """A site of three nodes with balanced gates, which loses one node at a time."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from typing import Final

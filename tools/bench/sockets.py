@@ -5,8 +5,6 @@ received, with CURVE's framing and without TCP and IP headers. The bytes that a 
 those that the far ends have received. Closed connections are not counted.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -4,8 +4,6 @@ The targets apply to the settled state: no gate without an owner, no gate with t
 one lot. Transient anomalies are reported but have no target.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence

@@ -4,8 +4,6 @@ Each entry is on its node's disk before it is acknowledged. Processor time is th
 the whole process, until the other nodes have all entries too.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from itertools import islice

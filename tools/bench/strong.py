@@ -5,8 +5,6 @@ bare client sends etcd the smallest transaction that needs a quorum, which is a 
 anything built on etcd.
 """
 
-from __future__ import annotations
-
 import time
 from base64 import b64encode
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Strong mode under load, compared with local mode: bursts, throughput and etcd leader failure."""
 
-from __future__ import annotations
-
 import signal
 import time
 from collections import Counter, defaultdict, deque

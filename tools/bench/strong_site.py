@@ -1,7 +1,5 @@
 """A three-member etcd cluster on loopback, and one lot in each admission mode."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterator

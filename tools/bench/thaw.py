@@ -5,8 +5,6 @@ minutes. By then the others have counted their journals, so only its own catchin
 processor.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Background arrivals and lookups: one thread per node, with one request at a time."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Iterator, Sequence

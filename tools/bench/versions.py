@@ -1,7 +1,5 @@
 """Selects the version whose programs the benchmark starts: the previous release, or the tree."""
 
-from __future__ import annotations
-
 import atexit
 import shutil
 import subprocess

@@ -3,8 +3,6 @@
 ``--check`` writes nothing and exits with status 1 when something is not current.
 """
 
-from __future__ import annotations
-
 import sys
 
 from tests import ROOT

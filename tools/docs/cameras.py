@@ -1,7 +1,5 @@
 """The reference of camera tables, from the keys and the formats themselves."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from parkingd.formats.cameras.formats import FORMATS, Format

@@ -5,8 +5,6 @@ the outcome. The tables here list only where the Python interface departs from t
 answer or a new field needs no entry.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 import json

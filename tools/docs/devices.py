@@ -1,7 +1,5 @@
 """The reference of device tables, from their keys."""
 
-from __future__ import annotations
-
 from parkingd.core.lot import device_tables as tables
 from parkingd.core.lot import relay_tables as relays
 

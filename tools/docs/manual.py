@@ -1,7 +1,5 @@
 """Generates the manual pages from the parsers' help, in man(7) format for groff and mandoc."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable, Iterator

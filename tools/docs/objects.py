@@ -5,8 +5,6 @@ golden file of the JSON interface: a renamed field shows up as a difference. Onl
 recorded output of a real daemon, because its fields must make sense together.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import re

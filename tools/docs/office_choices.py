@@ -3,8 +3,6 @@
 The page cannot request them, because it may talk to a node of the previous release.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 

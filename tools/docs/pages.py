@@ -4,8 +4,6 @@ Manual pages and pictures are generated whole. Reference pages are written by ha
 text between two markers.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import tempfile

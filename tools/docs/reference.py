@@ -1,7 +1,5 @@
 """Generates the references of commands and configuration from the parsers and the options."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections import Counter

@@ -1,7 +1,5 @@
 """The table of the releases and their commits, for the page about upgrading."""
 
-from __future__ import annotations
-
 from tests.system.upgrade.release import COMMITS
 
 

@@ -1,7 +1,5 @@
 """Extracts the calls of parkingd's programs from shell lines and scripts."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The reference of verbs, generated from their table."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.arguments import Argument, Choice, Number
 from parkingd.protocol.api.commands import VERBS, Verb
 from tools.docs.reference import item

@@ -1,7 +1,5 @@
 """The files that need `parkingd.__version__` and cannot import it."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

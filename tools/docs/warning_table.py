@@ -1,7 +1,5 @@
 """The table of warnings in docs/reference/warnings.md."""
 
-from __future__ import annotations
-
 import re
 from itertools import groupby
 from string import Formatter

@@ -1,7 +1,5 @@
 """The tables of the wire protocol, generated from the layouts and the limits."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Iterator, Mapping

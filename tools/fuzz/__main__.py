@@ -1,7 +1,5 @@
 """Fuzzes each target in a process of its own, and prints its coverage or its failing input."""
 
-from __future__ import annotations
-
 import argparse
 import os
 import random

@@ -1,7 +1,5 @@
 """Camera messages: the reduction of the body, its parsing, and every camera format."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """The control socket: ZMTP, and the requests and replies in its frames."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import nullcontext, suppress
 from typing import Final

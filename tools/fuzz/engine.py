@@ -1,7 +1,5 @@
 """Runs one target under Atheris, in this process, which libFuzzer then ends."""
 
-from __future__ import annotations
-
 import sys
 import time
 from functools import partial

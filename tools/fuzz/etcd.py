@@ -1,7 +1,5 @@
 """The responses of etcd, from the bytes of HTTP to the fact that the node receives."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from base64 import b64encode

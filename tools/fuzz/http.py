@@ -4,8 +4,6 @@ The real server and service run on a connection in memory. A stand-in for the no
 request and then refuses it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import gzip

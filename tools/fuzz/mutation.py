@@ -5,8 +5,6 @@ of single bytes makes them invalid. This mutation keeps them valid, so that the 
 decoder see values of every type and size.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Inputs that once failed, by target. The default tests run them, and so does the fuzzer."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _ETCD_OK: Final = b"\0\7HTTP/1.1 200 A\r\nConnection: close\r\n\r\n"

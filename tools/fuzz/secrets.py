@@ -1,7 +1,5 @@
 """Invitations, and the expiry time of certificates."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json

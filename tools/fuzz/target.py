@@ -4,8 +4,6 @@ A target gives any bytes to a parser. The parser must return a value or its decl
 the target lets every other exception pass. An assertion in a target is a further rule.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager

@@ -1,7 +1,5 @@
 """The fuzz targets by name."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tools.fuzz import cameras, control, etcd, http, secrets, wire

@@ -1,7 +1,5 @@
 """The wire protocol: frames, and the events and records within them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import nullcontext, suppress
 from functools import partial

@@ -3,8 +3,6 @@
 It needs tmux. The nodes have a temporary home, so they neither join nor change any other trial.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

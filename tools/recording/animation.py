@@ -5,8 +5,6 @@ lie below each other on a strip, which an animation moves from one to the next. 
 drawn once, and the frames refer to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import accumulate
 from typing import NamedTuple

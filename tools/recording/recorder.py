@@ -1,7 +1,5 @@
 """Types into the terminals, and takes frames of all of them."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Runs shells in tmux, to type into them and to read their screens with colours."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

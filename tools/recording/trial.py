@@ -1,7 +1,5 @@
 """The steps of the README's trial, and what each must show."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from tools.recording.recorder import Recorder

@@ -4,8 +4,6 @@ Most changes carry their author in the event (`Replica.acting`). The others writ
 `registers.ACTION`, whose value is the verb and, for a token or an account, its name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

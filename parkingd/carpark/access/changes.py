@@ -4,8 +4,6 @@ None of this needs the quorum of the mode `strong`: a stolen token must be remov
 down, and the registers merge without a conflict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import chain, count

@@ -15,8 +15,6 @@ member. Otherwise a new machine, or one with a still older backup, would replica
 and then vouch for it. For the same reason, a node of another lot copies the mark.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.core.events.kinds import Setting

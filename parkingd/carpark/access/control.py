@@ -1,7 +1,5 @@
 """The tokens and accounts that one node accepts, and the parts that keep them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

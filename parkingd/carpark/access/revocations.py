@@ -4,8 +4,6 @@ removal. After a timeout, the response names the members that have not.
 A node accepts a removed token or account for as long as it lacks the tombstone.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final, NamedTuple
 

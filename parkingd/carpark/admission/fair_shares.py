@@ -13,8 +13,6 @@ are on disk, so that a node that restarts in a partition does not give the same 
 and members compare them in every exchange. See docs/internals/admission.md#fair-shares.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator, Set
 from typing import Final

@@ -12,8 +12,6 @@ itself, as it would in a partition. A car in front of a barrier waits only until
 been silent for `barrier_takeover_ms`. See docs/internals/admission.md#broken-links.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final

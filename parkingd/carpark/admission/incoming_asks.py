@@ -4,8 +4,6 @@ A request that takes effect after its client has got a denial, or has given up, 
 that never came in.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter

@@ -13,8 +13,6 @@ silent owner. The lot may then be overbooked, which `status` reports. Under the 
 spaces that such a member may give away are reserved for it: see `fair_shares`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from operator import attrgetter

@@ -6,8 +6,6 @@ modes (closed gate, denied plate, anti-passback), and then calls the mode.
 docs/internals/recipes.md#an-admission-mode says how to add a mode.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import Protocol
 

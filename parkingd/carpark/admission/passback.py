@@ -7,8 +7,6 @@ this car's exit. Under `strict`, the car is denied, and the hint names the comma
 exit.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter

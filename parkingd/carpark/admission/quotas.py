@@ -5,8 +5,6 @@ misread exit frees it (`core.state.freed_places`). So an exit frees at most one 
 The anti-passback policy plays no part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

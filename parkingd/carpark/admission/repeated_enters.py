@@ -7,8 +7,6 @@ new plate, because the barrier has already opened. The response is then the deni
 `corrected`.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ of its `quotas`. A visitor has no group, and is denied if the lot admits only kn
 that is held open admits visitors and denied plates, because a raised barrier stops no car.
 """
 
-from __future__ import annotations
-
 from parkingd.carpark.admission.passback import already_inside_hint, is_passback
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
 from parkingd.carpark.admission.quotas import quota_refusal

@@ -5,8 +5,6 @@ may also not know a node that has just joined or returned. In both cases it take
 partition.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Iterable
 from typing import NamedTuple

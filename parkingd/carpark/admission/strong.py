@@ -5,8 +5,6 @@ So no node reserves spaces for another, and admissions never exceed the capacity
 fail.
 """
 
-from __future__ import annotations
-
 from parkingd.carpark.admission.modes import ModeResult
 from parkingd.carpark.admission.passback import freed_spaces
 from parkingd.carpark.admission.pending import PendingEnter

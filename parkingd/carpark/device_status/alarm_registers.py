@@ -4,8 +4,6 @@ A node reads its own writes at once, and records them as events when it can. So 
 has failed still has the writes in memory.
 """
 
-from __future__ import annotations
-
 from base64 import b32encode
 from collections.abc import Callable
 from functools import lru_cache

@@ -7,8 +7,6 @@ heartbeats is kept in a register, so a camera that does not return from a power 
 Each function takes the reports of one camera, the most recently heard first.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

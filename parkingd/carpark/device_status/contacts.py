@@ -15,8 +15,6 @@ be a port scanner. An anonymous refusal needs action only if it recurs, and if t
 configured device.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import Final

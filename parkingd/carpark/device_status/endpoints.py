@@ -8,8 +8,6 @@ which ends with a confirmed pulse or with a change of the gate's table. A relay 
 open fault too, which ends when a node reads it as off. Such a relay still counts as reached.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from itertools import count
 from typing import Final

@@ -14,11 +14,9 @@ receiver that knows other erasures drops the texts, and lets the sender repeat t
 Invariant: a text is held only if its message arrived after every erasure that this node knows.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import Final, Generic, NamedTuple, TypeVar, cast
+from typing import Final, NamedTuple, cast
 
 from parkingd.core.events.erased import erasure_register
 from parkingd.core.time.ids import Now
@@ -43,11 +41,7 @@ SENT_MAX: Final = 64
 """The maximum number of reports that one member is sent in a second: at most 200 KB."""
 
 
-StateT = TypeVar("StateT", bound=State)
-_DeviceT = TypeVar("_DeviceT", CameraState, EndpointState)
-
-
-class Report(NamedTuple, Generic[StateT]):
+class Report[StateT: State](NamedTuple):
     """The content of one report of one node."""
 
     node: str
@@ -97,7 +91,7 @@ class ReportExchange:
             self._current_for = view
         return self._current
 
-    def reports(
+    def reports[StateT: State](
         self, kind: type[StateT], *, only_running: bool = False
     ) -> Sequence[Report[StateT]]:
         """The current reports of one kind. ``only_running`` leaves out the nodes for which
@@ -110,7 +104,7 @@ class ReportExchange:
             return [it for it in reports if self.is_current(it.node)]
         return reports
 
-    def own(self, slot: int, kind: type[StateT]) -> StateT:
+    def own[StateT: State](self, slot: int, kind: type[StateT]) -> StateT:
         """The content of one of this node's reports, which must be of this kind."""
         state = self._own_state(slot)
         assert isinstance(state, kind)
@@ -275,10 +269,12 @@ class ReportExchange:
                     stored.report = _without_texts(stored.report)
 
 
-def by_device(reports: Iterable[Report[_DeviceT]]) -> dict[str, dict[str, Report[_DeviceT]]]:
+def by_device[DeviceT: (CameraState, EndpointState)](
+    reports: Iterable[Report[DeviceT]],
+) -> dict[str, dict[str, Report[DeviceT]]]:
     """Group reports by the name of their device, and then by node. A configured device takes the
     place of an unconfigured sender with the same name."""
-    devices: dict[str, dict[str, Report[_DeviceT]]] = {}
+    devices: dict[str, dict[str, Report[DeviceT]]] = {}
     for report in reports:
         by_node = devices.setdefault(report.state.name, {})
         if report.state.is_configured or report.node not in by_node:
@@ -286,7 +282,9 @@ def by_device(reports: Iterable[Report[_DeviceT]]) -> dict[str, dict[str, Report
     return devices
 
 
-def _of_kind(current: Iterable[StoredReport], kind: type[StateT]) -> list[Report[StateT]]:
+def _of_kind[StateT: State](
+    current: Iterable[StoredReport], kind: type[StateT]
+) -> list[Report[StateT]]:
     return [
         Report(it.report.node, it.report.state, it.heard_ms)
         for it in current

@@ -1,7 +1,5 @@
 """`devices export`: the stored tables as the TOML file that `devices apply` reads."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Final

@@ -5,8 +5,6 @@ other messages without a car count only while they come at a steady pace, becaus
 events that stop at night.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final
 

@@ -1,16 +1,14 @@
 """`devices`: joins the tables of the devices with what each node reports about them."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.lot.device_tables import gate_of_camera, place_of_camera
 from parkingd.core.lot.devices import Devices
 from parkingd.protocol.api.outcomes import CameraRow, DeviceList, DeviceRow, EndpointRow
 
-_State: TypeAlias = tuple[str | None, str, str, int | None]
+type _State = tuple[str | None, str, str, int | None]
 """The last fields of a `DeviceRow`."""
 
 _UNKNOWN: Final[_State] = (None, "unknown", "no node has tried it yet", None)

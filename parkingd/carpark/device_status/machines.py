@@ -6,8 +6,6 @@ keepalived manages. Those requests come over loopback and cannot show whether a 
 port. So the machines also probe each other's port, at the address that cameras use.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Final, cast

@@ -6,8 +6,6 @@ repaired. A *subject* names what can fail, and a *fault* is a short text that de
 Times are cluster time.
 """
 
-from __future__ import annotations
-
 from parkingd.carpark.device_status.alarm_registers import AlarmRegisters, tag
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext

@@ -4,8 +4,6 @@ A device may post to several nodes, or move between them, so each value comes fr
 has the latest one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

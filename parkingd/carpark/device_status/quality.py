@@ -7,8 +7,6 @@ warning. Examples are an induction loop, which reads no plate, and the exits of 
 parked before the site was set up.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import dataclass, field
 from typing import Final

@@ -10,8 +10,6 @@ ends, so it goes dark without a node. After a refused login, a node tries a lamp
 number of free spaces changes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

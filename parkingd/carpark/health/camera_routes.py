@@ -4,8 +4,6 @@ Only another machine can see that a port is blocked, or that a camera posts to o
 Both findings are stored in `OpenFaults`, because they matter most after a machine has died.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -6,8 +6,6 @@ own warning. This module adds `LANE_DOWN` where no other part makes up for it, a
 the warnings of `openings` where a lane works only sometimes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

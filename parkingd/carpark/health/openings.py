@@ -10,8 +10,6 @@ A failure is counted when its culprit works again. If it instead stays down for 
 `LANE_DOWN` has been sent, the failures of that outage are dropped: one fault makes one message.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict, deque
 from collections.abc import Collection, Iterator, Mapping

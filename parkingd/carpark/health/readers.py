@@ -5,8 +5,6 @@ the same drivers. A camera cannot replace a tag reader, nor can a tag reader rep
 loop replaces both where it opens for every car, and admits nobody elsewhere.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set
 from typing import Final, NamedTuple
 

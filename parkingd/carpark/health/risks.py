@@ -1,7 +1,5 @@
 """A risk is a reason why a lane would not, or might not, survive the loss of a machine."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.protocol.api.node_warnings import NodeWarning

@@ -1,7 +1,5 @@
 """Checks that the shared address has one holder and a standby."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Joins the checks of the lanes, the machines and the ways between them into one assessment."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """Pairs this node's copy of a message with the announcement of a member: see `broadcasts`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -12,8 +12,6 @@ Each irregular pause at least doubles the regular range, so a parked car opens t
 limited number of times.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final
 

@@ -7,8 +7,6 @@ node that has the message chooses before anything is decided. So the owner of th
 ordinary request.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.carpark.readings.car_events.near_matches import counted_key

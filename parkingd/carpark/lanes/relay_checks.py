@@ -1,7 +1,5 @@
 """`device_check`: every node queries a barrier's relay now, and the response has the results."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.endpoints import UNKNOWN, Endpoints, barrier_name

@@ -8,8 +8,6 @@ On a busy lane, every periodic read may meet a pulse. So a relay that was last r
 again in the next pause between two pulses.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

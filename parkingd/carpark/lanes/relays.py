@@ -8,8 +8,6 @@ another command has a different result, or another node has opened the barrier f
 A query also reads the relay's output, which `relay_outputs` judges.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from typing import Final, NamedTuple
 

@@ -5,8 +5,6 @@ car without a plate would be admitted. The node that has the client decides that
 loop's report fills no parking space.
 """
 
-from __future__ import annotations
-
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import NO_READING, UNREADABLE
 from parkingd.core.time.ids import Now

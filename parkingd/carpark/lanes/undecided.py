@@ -9,8 +9,6 @@ The node tells its members once (`Undecided`), so that every office shows the dr
 first checks what it knows of the gate, because a copy of the reading may have succeeded elsewhere.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -1,19 +1,17 @@
 """Shares warnings, arrivals, waiting drivers and the results of deliveries between the nodes. They
 travel as device reports, which need no disk."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Final, Generic
+from typing import Final
 
 from parkingd.carpark.device_status.endpoints import OFFICE_SLOT
-from parkingd.carpark.device_status.exchange import Report, ReportExchange, StateT
+from parkingd.carpark.device_status.exchange import Report, ReportExchange
 from parkingd.core.lot.recipients import RECIPIENTS_MAX
 from parkingd.core.time.ids import Now
 from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX
-from parkingd.protocol.wire.reports import EmptySlot
+from parkingd.protocol.wire.reports import EmptySlot, State
 
 _WARNINGS_MAX: Final = 32
 _FREE_SLOTS: Final = range(CAMERA_REPORTS_MAX, OFFICE_SLOT)
@@ -31,7 +29,7 @@ class Slots:
     appended: int = 0
 
 
-class NotificationGossip(Generic[StateT]):
+class NotificationGossip[StateT: State]:
     """The reports of one kind, from all nodes. Each node writes its own under the report numbers in
     ``slots``."""
 

@@ -8,8 +8,6 @@ If a witness is no longer a member, the warning ends without a message. So does 
 version, whose fault this node cannot see.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -3,8 +3,6 @@
 So neither a failover nor a restart of all nodes repeats a warning, or loses its end.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

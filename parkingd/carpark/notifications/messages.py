@@ -1,8 +1,6 @@
 """Writes the texts of notifications, for the screen of a phone: how drivers are affected, since
 when, and what to do."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

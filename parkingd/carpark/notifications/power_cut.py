@@ -9,8 +9,6 @@ Some car parks are switched off each night. From the `ROUTINE_DAYS`-th day in a 
 is no longer reported.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Collection
 from typing import Final

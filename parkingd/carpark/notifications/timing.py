@@ -4,8 +4,6 @@ A warning is *due* after `LASTED_MS`. A fault that may be only the restart of a 
 `RESTART_MS`, unless it returns so often that its outages add up to that time.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Final
 

@@ -1,8 +1,6 @@
 """Warnings in the form in which any node can send them: with finished texts, and with a key that
 identifies each."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.carpark.device_status.alarm_registers import tag

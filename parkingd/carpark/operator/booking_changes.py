@@ -1,7 +1,5 @@
 """The requests with ``only_group``, which add, move or cancel a booking (`core.cars.bookings`)."""
 
-from __future__ import annotations
-
 from parkingd.carpark.operator.list_warnings import ENTRY_EXPIRED, without_hours
 from parkingd.carpark.operator.list_writes import ListWrite, refusal
 from parkingd.carpark.readings.car_repairs import invalid_plate

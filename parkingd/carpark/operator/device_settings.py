@@ -7,8 +7,6 @@ A password that no table names any more is erased, but only while all nodes are 
 is cut off may be writing a later table that still uses the password.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 

@@ -6,8 +6,6 @@ and database. An unreachable member does so when it returns. A node that holds t
 that the command did not know writes the register for that key: see `core.state.erased_spellings`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,5 @@
 """The command that sets the holidays."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from parkingd.carpark.operator.mode_settings import extended, write_timetable

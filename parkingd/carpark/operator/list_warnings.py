@@ -4,8 +4,6 @@ wish.
 The node and the preview of an import share these warnings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import dropwhile, islice, pairwise
 from typing import Final, NamedTuple

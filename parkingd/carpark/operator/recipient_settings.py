@@ -1,7 +1,5 @@
 """`notify add` and `notify remove`."""
 
-from __future__ import annotations
-
 from parkingd.carpark.operator.device_settings import erase_unused_passwords, write_text
 from parkingd.core.lot.recipients import NOTIFY, RECIPIENTS_MAX, stored_form
 from parkingd.core.time.ids import Now

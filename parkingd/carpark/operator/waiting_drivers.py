@@ -1,7 +1,5 @@
 """What an attendant does about a waiting driver. See `context.gate_cars` for who waits."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from parkingd.carpark.access.audit_lines import record_action

@@ -1,7 +1,5 @@
 """The commands by which an operator repairs the list of cars inside: corrections and removals."""
 
-from __future__ import annotations
-
 from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import (
     causes_for_missed_exit,

@@ -7,8 +7,6 @@ correction, the two are in the right order. A backdated entry does not remove su
 until `late_readings` can order the two.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 from parkingd.core.events.records import Stay, is_imported, stay_since_ms

@@ -5,9 +5,7 @@ earlier cars while another one waits at the gate. Such a record does not replace
 is the last car only for a reading that is also earlier than that car.
 """
 
-from __future__ import annotations
-
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_MERGED, Correction, Enter, Exit
 from parkingd.core.time.hybrid import physical_ms
@@ -18,7 +16,7 @@ from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 _NOT_READ: Final = FLAG_IMPORTED | FLAG_MERGED
 """No camera has read the car of an entry with one of these flags."""
 
-_Lane: TypeAlias = tuple[int, bool]
+type _Lane = tuple[int, bool]
 """(gate, is an entry)."""
 
 

@@ -4,8 +4,6 @@ An entrance may read both the tag and the plate of one car. The first reading op
 the second one is denied, because the permit is in use or the plate is misread. Nobody waits then.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.carpark.readings.car_events.stand_ins import are_partners

@@ -1,7 +1,5 @@
 """Performs `track`, `exit` and `back_out` by the model of `car_events.passages`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

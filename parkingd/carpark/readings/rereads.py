@@ -14,8 +14,6 @@ restamps the stay or the exit with the time of the second reading. Whatever was 
 is ordered before it, and cannot override it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Callable
 from hashlib import blake2b

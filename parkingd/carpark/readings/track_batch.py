@@ -5,8 +5,6 @@ nothing to decide about it. Every other request goes through `recording`, in ord
 responses are the same as if the requests had arrived one by one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.carpark.readings.car_events.entries import NewCars

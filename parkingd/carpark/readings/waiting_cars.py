@@ -14,8 +14,6 @@ in `Earlier`.
 At an exit, a plate and a tag of one holder in a row are one car too: see `stand_ins`.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

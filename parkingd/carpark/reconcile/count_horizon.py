@@ -5,8 +5,6 @@ by one day each day, and further if the replicated state has too many tombstones
 horizon passes is forgotten, so the stay that this exit has ended is removed in the same batch.
 """
 
-from __future__ import annotations
-
 from itertools import islice
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The events that keep the count of a lot from version 0.4.0: see `core.count.inherited_rules`."""
 
-from __future__ import annotations
-
 from bisect import bisect
 from typing import Final
 

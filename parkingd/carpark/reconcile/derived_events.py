@@ -10,8 +10,6 @@ The live node with the lowest replica id checks all this once a second, and writ
 all nodes. It also advances the horizon of the count.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Final

@@ -6,8 +6,6 @@ settles the exit of a similar plate. Its request id is derived from that of the 
 nodes may write it. The same repair serves buffered entries and imports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Final

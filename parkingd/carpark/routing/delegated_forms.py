@@ -5,10 +5,6 @@ meaning for each type. So each type has its own pair of conversions here, and al
 only the outcome.
 """
 
-from __future__ import annotations
-
-from typing import TypeAlias
-
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -25,7 +21,7 @@ from parkingd.protocol.wire.checks import WALL_MS_MAX
 from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest
 
-LaneCommand: TypeAlias = Track | RecordExit | AskToEnter | BackOut | LetIn | PulseGate
+LaneCommand = Track | RecordExit | AskToEnter | BackOut | LetIn | PulseGate
 
 ENTER, EXIT, TRACK, BACK_OUT = "enter", "exit", "track", "back_out"
 LET_IN, PULSE_GATE = "let_in", "pulse_gate"

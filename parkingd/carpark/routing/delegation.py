@@ -11,10 +11,8 @@ it recovers, and the request id makes the two count once.
 See docs/internals/replication.md#delegation.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, replace
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from parkingd.carpark.lanes.requests import LaneRequests
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
@@ -74,8 +72,6 @@ UNCONFIRMED: Final = Failure(
     "repeat it with the same --request-id, here or on another node",
 )
 
-_Lane = TypeVar("_Lane", bound=LaneCommand)
-
 
 @dataclass(slots=True, eq=False)
 class _Delegated:
@@ -127,7 +123,7 @@ class Delegation:
 
     # --- local requests and their replies ------------------------------------------------
 
-    def watch(self, request: tuple[int, _Lane, int]) -> tuple[int, _Lane, int]:
+    def watch[Lane: LaneCommand](self, request: tuple[int, Lane, int]) -> tuple[int, Lane, int]:
         """Remember this (handle, command, deadline) until its local reply, so that the command can
         be delegated. Returns the tuple, with a new request id if the command had none. Without an
         id, the command would count twice if a member recorded it too."""

@@ -9,8 +9,6 @@ time of the exit is derived from the monotonic clock, and the node briefly waits
 confirm its wall clock.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 from typing import Final, NamedTuple

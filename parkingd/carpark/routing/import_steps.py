@@ -5,18 +5,16 @@ A batch of 500 rows would block a small machine for more than a second. So it is
 had been recorded at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from dataclasses import replace
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import ImportRows, ListPlates
 from parkingd.protocol.api.outcomes import Failure, ImportResult, SkippedRows
 
-Import: TypeAlias = ImportRows | ListPlates
-Parts: TypeAlias = Generator[None, Now, ImportResult]
+Import = ImportRows | ListPlates
+type Parts = Generator[None, Now, ImportResult]
 """Yields before each part, and is sent the time at which that part is recorded."""
 
 PART_ROWS: Final = 20

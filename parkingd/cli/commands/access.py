@@ -1,7 +1,5 @@
 """The commands `token`, `user` and `access`. Each sends the verb ``COMMAND_ACTION``."""
 
-from __future__ import annotations
-
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.client.control.client import Trouble
 from parkingd.formats.lists.source_file import read_text

@@ -1,7 +1,5 @@
 """`cameras try`: what a camera's message would record, and why."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

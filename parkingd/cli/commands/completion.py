@@ -8,8 +8,6 @@ queries the daemon names at completion time.
 The script for zsh registers itself only when it is evaluated, not when it is sourced.
 """
 
-from __future__ import annotations
-
 import argparse
 import re
 from collections.abc import Mapping

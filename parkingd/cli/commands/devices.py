@@ -1,7 +1,5 @@
 """`devices`, with its actions `apply`, `export` and `test`."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

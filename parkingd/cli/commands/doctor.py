@@ -1,7 +1,5 @@
 """`doctor`: the findings as a list for people or as a document, and the file for a bug report."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

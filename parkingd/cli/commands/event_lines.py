@@ -3,8 +3,6 @@
 Events arrive page by page, so the columns of a table may widen during output. They never shrink.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ log is empty after a few seconds. The command then points to ``log``, which keep
 Pages are streamed, so a million rows take no more memory than one page.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """``where`` and ``vehicles --older-than``: the searches for cars."""
 
-from __future__ import annotations
-
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.session.ctl_session import EXIT_NOT_FOUND, Session
 from parkingd.cli.text.times import parse_time

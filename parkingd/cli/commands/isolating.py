@@ -1,7 +1,5 @@
 """`parkingd-ctl isolate`: a partition on one machine."""
 
-from __future__ import annotations
-
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.times import duration_s
 from parkingd.client.control.client import Trouble

@@ -1,7 +1,5 @@
 """`parkingd-ctl invite` and `parkingd-ctl join`: how another machine becomes a member."""
 
-from __future__ import annotations
-
 import time
 from datetime import UTC, datetime
 from typing import Any, Final

@@ -1,7 +1,5 @@
 """Shows how ``list import`` has read its file."""
 
-from __future__ import annotations
-
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.column_table import table_lines
 from parkingd.cli.text.error_text import message

@@ -10,11 +10,9 @@ Pages are streamed, so memory holds only one page, the newest `--limit` events, 
 plate. A note on standard error says if the journal does not cover the selected period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from operator import itemgetter
-from typing import Any, TypeAlias
+from typing import Any
 
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.watching import follow_lines, gap_message
@@ -30,7 +28,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.system.clock import wall_ms
 
-_Pages: TypeAlias = Iterable[list[Document] | Trouble]
+type _Pages = Iterable[list[Document] | Trouble]
 
 
 class _Coverage:

@@ -1,7 +1,5 @@
 """`notify`, with its actions `add`, `remove` and `test`."""
 
-from __future__ import annotations
-
 import getpass
 import sys
 

@@ -1,7 +1,5 @@
 """``list``: shows and edits the list of known plates, one plate at a time or from a file."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """``remove --all`` and ``remove --older-than``: removes many cars at once."""
 
-from __future__ import annotations
-
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.times import parse_time
 from parkingd.client.operations.bulk_removal import remove_all

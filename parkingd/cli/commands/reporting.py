@@ -1,7 +1,5 @@
 """`report`: the traffic of each hour, day, month or group, as a table, JSON or CSV."""
 
-from __future__ import annotations
-
 from datetime import datetime
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session

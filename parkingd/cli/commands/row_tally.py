@@ -3,10 +3,8 @@
 Both `import` and `list import` report their result through this module.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
-from typing import Any, Final, NamedTuple, TypeVar
+from typing import Any, Final, NamedTuple
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document
 from parkingd.cli.text.error_text import message
@@ -16,8 +14,6 @@ from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 
 FAILURES_SHOWN_MAX: Final = 100
 CODE_NOTHING_READ: Final = "nothing_read"
-
-RowT = TypeVar("RowT")
 
 
 class Tally:
@@ -47,7 +43,7 @@ class Tally:
         self.skipped += 1
         self.skipped_lines.setdefault(reason, []).append(line)
 
-    def good_rows(self, rows: Iterable[RowT | BadRow | SkippedRow]) -> Iterator[RowT]:
+    def good_rows[RowT](self, rows: Iterable[RowT | BadRow | SkippedRow]) -> Iterator[RowT]:
         """Yield the rows to send, and count the others."""
         for row in rows:
             if type(row) is BadRow:

@@ -4,8 +4,6 @@ It starts at the next event, or resumes at the sequence number in ``--from``. A 
 blocks the daemon: its events wait in the daemon's journal.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 

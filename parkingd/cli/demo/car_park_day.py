@@ -6,8 +6,6 @@ has no individual cars: plates, and which cars leave or return, are drawn from a
 replay is identical. The module is pure, except that it reads the one file.
 """
 
-from __future__ import annotations
-
 import csv
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """The days that can be replayed: one file of `data/` for each."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ A key only queues its fault, because the dashboard must not wait. The thread tha
 owns the daemons, and applies the queue between two cars. Every fault ends by itself.
 """
 
-from __future__ import annotations
-
 import queue
 import time
 from collections.abc import Callable, Mapping

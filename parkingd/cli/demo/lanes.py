@@ -4,8 +4,6 @@ All barriers are wired to one simulated relay, which the daemons pulse over the 
 of the barrier arms is drawn from that relay's contacts, and not from what the nodes report.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import secrets

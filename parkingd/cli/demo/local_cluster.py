@@ -12,8 +12,6 @@ The demo and the examples use this module. A program that only talks to a daemon
 `parkingd.connect`.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

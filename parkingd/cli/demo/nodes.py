@@ -1,7 +1,5 @@
 """Starts and kills the three daemons of the demo, and keeps a connection to each."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from typing import Any, Final, NamedTuple

@@ -5,8 +5,6 @@ which `near-match damaged` does not accept. This driver waits at a separate gate
 the next car would replace the denial before the user sees it.
 """
 
-from __future__ import annotations
-
 import os
 import secrets
 import threading

@@ -5,8 +5,6 @@ ports lie below the ephemeral range. A UDP socket with the same number reserves 
 demo or test can take the port, even while its server is down.
 """
 
-from __future__ import annotations
-
 import atexit
 import random
 import socket

@@ -8,8 +8,6 @@ Other users of the machine can reach the port, so the page is below a secret pat
 path works only once, because other users can read the link in the browser's command line.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import secrets

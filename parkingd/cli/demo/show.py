@@ -8,8 +8,6 @@ cluster, with the barriers of `lanes` below it. Everything is cleaned up, howeve
 Without a terminal that can move its cursor, the demo prints what happens and ends with one frame.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

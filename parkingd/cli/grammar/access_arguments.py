@@ -1,7 +1,5 @@
 """The arguments of `token`, `user` and `access`."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The arguments of the commands that record, find and correct a car."""
 
-from __future__ import annotations
-
 import argparse
 import re
 import shlex

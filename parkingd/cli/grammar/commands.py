@@ -6,8 +6,6 @@ would take longer than the daemon takes to respond.
 A flag whose help is suppressed is for developers, and a page in docs/internals describes it.
 """
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
 from typing import Final, NamedTuple

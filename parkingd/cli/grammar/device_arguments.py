@@ -1,7 +1,5 @@
 """The arguments of `cameras` and `devices`."""
 
-from __future__ import annotations
-
 import argparse
 
 from parkingd.cli.grammar.flags import PROGRAM

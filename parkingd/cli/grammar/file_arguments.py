@@ -1,7 +1,5 @@
 """The arguments of `import` and `export`, and the flags that describe the format of a file."""
 
-from __future__ import annotations
-
 import argparse
 
 from parkingd.errors import UsageError

@@ -1,7 +1,5 @@
 """The global flags of parkingd-ctl, accepted before or after any command."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

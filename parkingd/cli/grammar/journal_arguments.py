@@ -1,7 +1,5 @@
 """The arguments of `watch`, `log` and `report`, and their valid ranges."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The arguments of `list`, the command for known plates."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 from typing import Final

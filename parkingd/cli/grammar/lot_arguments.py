@@ -1,7 +1,5 @@
 """The arguments of `set`, `gate` and `members`, which configure a running car park."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

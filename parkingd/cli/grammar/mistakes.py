@@ -2,8 +2,6 @@
 `parkingd` given to `parkingd-ctl` or the other way round. `rewrites` proposes corrections of a
 whole command line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -8,8 +8,6 @@ Invariants: every misuse raises a UsageError with a hint; a command line that re
 exit is never taken for a request for help, whatever text the camera read.
 """
 
-from __future__ import annotations
-
 import argparse
 import shlex
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Notices a repeated --days or --hours. The last value wins, so the earlier ones need a warning."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 from typing import Final

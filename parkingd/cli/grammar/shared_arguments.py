@@ -1,12 +1,10 @@
 """How a command declares its arguments, and the flags that several families of commands share."""
 
-from __future__ import annotations
-
 import argparse
 from collections.abc import Callable
-from typing import Any, TypeAlias
+from typing import Any
 
-AddArguments: TypeAlias = Callable[[argparse.ArgumentParser], object]
+type AddArguments = Callable[[argparse.ArgumentParser], object]
 
 
 def add_nothing(parser: argparse.ArgumentParser) -> None:

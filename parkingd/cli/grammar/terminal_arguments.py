@@ -1,7 +1,5 @@
 """The arguments of `top`, `demo` and `completion`."""
 
-from __future__ import annotations
-
 import argparse
 from typing import Final
 

@@ -4,8 +4,6 @@ Both are typed without sudo, which would not find a virtual environment, and wou
 invitation. They call sudo on their own interpreter, and pass the request on standard input.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import fcntl

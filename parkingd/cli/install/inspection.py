@@ -1,7 +1,5 @@
 """`--check-config` and `--print-config` for the service, run by its own program and user."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

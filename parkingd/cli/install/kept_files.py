@@ -4,8 +4,6 @@ A kept file is a hard link, so it has the owner and the mode of the original. `P
 replaces the original by renaming, which leaves the link unchanged.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 

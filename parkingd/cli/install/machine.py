@@ -1,7 +1,5 @@
 """The paths of an installed node, and the operations that change files and run programs."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -5,8 +5,6 @@ their backups apart. A restored node would merge the other site's cars, tokens a
 every member, and no later restore on this machine could take them back.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from pathlib import Path

@@ -4,8 +4,6 @@ The service cannot read a home folder, and must not run files that a user can ch
 no network. Its name has a hash of its content, so an equal program is not copied again.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """The plan of `parkingd uninstall`."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import shutil

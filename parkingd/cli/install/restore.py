@@ -4,8 +4,6 @@ Invariant: a restore does not depend on the content of the database that it repl
 damaged, unreadable, or of a newer format.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import shutil

@@ -4,8 +4,6 @@ Invariant: a service that `stop` has stopped starts again. After `stop`, this pr
 signals that it can catch. If it is killed before `start`, systemd starts the service.
 """
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import sys

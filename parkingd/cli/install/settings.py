@@ -1,7 +1,5 @@
 """Derives and checks the configuration of the service, and the files that belong to it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The keepalived service that holds the car park's setting ``address`` on one living node."""
 
-from __future__ import annotations
-
 import re
 import select
 import socket

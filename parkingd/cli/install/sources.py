@@ -4,14 +4,12 @@ A *trial* is a daemon that a user has started by hand. The settings of a running
 its process. A stopped trial has left only its data directory.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 import parkingd
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags
@@ -23,7 +21,7 @@ from parkingd.peers.secrets.invitation import read_invitation
 from parkingd.storage.disk.data_dir import DATABASE_FILE, state_home, stored_identity
 from parkingd.system.rundir import SYSTEM_DIR, Daemon, find_daemons
 
-Flags: TypeAlias = dict[str, str | bool | list[str]]
+type Flags = dict[str, str | bool | list[str]]
 
 
 class Request(NamedTuple):

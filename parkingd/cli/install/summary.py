@@ -1,7 +1,5 @@
 """What `parkingd install` shows at its end: the members, the devices and the office."""
 
-from __future__ import annotations
-
 import os
 import re
 import time

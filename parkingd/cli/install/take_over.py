@@ -1,8 +1,6 @@
 """Moves the database of a trial (a daemon that was started by hand) to the service, and replicates
 the trial's tokens and cameras."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -4,8 +4,6 @@ Invariants: responses go to standard output, and everything else to standard err
 an error is one JSON object. Each error code maps to one exit status.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

@@ -1,14 +1,9 @@
 """The startup banner that parkingd prints on a terminal: its name, addresses and peers."""
 
-from __future__ import annotations
-
 import sys
-from typing import TYPE_CHECKING
 
 from parkingd.formats.documents.printable import printable
-
-if TYPE_CHECKING:
-    from parkingd.daemon.assembly import Started
+lazy from parkingd.daemon.assembly import Started
 
 
 def print_banner(started: Started) -> None:

@@ -1,7 +1,5 @@
 """The parts of `cameras` that a plain table cannot show: ages, refusals and a camera's message."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from datetime import datetime

@@ -3,8 +3,6 @@
 Only a terminal gets these lines, with the plates masked. A stored log never contains plates.
 """
 
-from __future__ import annotations
-
 import logging
 import sys
 import time

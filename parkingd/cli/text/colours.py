@@ -5,8 +5,6 @@ on both white and black. Of the 16 basic colours, only magenta and red come clos
 is for errors.
 """
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The table of an imported list's columns, as a terminal shows it."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

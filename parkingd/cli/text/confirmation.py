@@ -1,7 +1,5 @@
 """Asks a person at a terminal for confirmation. A script is not asked, and continues."""
 
-from __future__ import annotations
-
 import os
 import sys
 

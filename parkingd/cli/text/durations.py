@@ -1,7 +1,5 @@
 """Formats durations for people. `times` parses the durations in flags."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _UNITS_S: Final = {"d": 86_400, "h": 3_600, "m": 60}

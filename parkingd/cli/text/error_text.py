@@ -1,11 +1,9 @@
 """Errors and warnings as a terminal shows them."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from parkingd.formats.documents.printable import printable
 
@@ -38,12 +36,9 @@ class _Fault(Protocol):
     def remedy(self) -> str: ...
 
 
-_FaultT = TypeVar("_FaultT", bound=_Fault)
-
-
-def by_remedy(faults: Iterable[_FaultT]) -> dict[str, list[_FaultT]]:
+def by_remedy[FaultT: _Fault](faults: Iterable[FaultT]) -> dict[str, list[FaultT]]:
     """The faults, grouped by remedy. The groups are in the order of their first fault."""
-    groups: dict[str, list[_FaultT]] = {}
+    groups: dict[str, list[FaultT]] = {}
     for fault in faults:
         groups.setdefault(fault.remedy, []).append(fault)
     return groups

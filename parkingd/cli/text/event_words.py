@@ -1,7 +1,5 @@
 """The ``detail`` column of an event, for `watch` and `log`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final
 

@@ -8,13 +8,11 @@ then every flag. The terminal help, the man pages and the reference are all gene
 Invariants: every misuse raises a UsageError with a hint; flags cannot be abbreviated.
 """
 
-from __future__ import annotations
-
 import argparse
 import difflib
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any, Final, NamedTuple, NoReturn, TypeAlias
+from typing import Any, Final, NamedTuple, NoReturn
 
 from parkingd.errors import UsageError
 
@@ -43,7 +41,7 @@ argument can contain NUL.
 _MISSING: Final = "the following arguments are required: "
 _NUMBERS: Final = {int: "a whole number", float: "a number"}
 
-Table: TypeAlias = tuple[tuple[str, ...], ...]
+type Table = tuple[tuple[str, ...], ...]
 """Rows of cells. The first row has the headings."""
 
 
@@ -151,8 +149,8 @@ class FlagParser(argparse.ArgumentParser):
             hint or did_you_mean(flag, known) or f"see {self.prog} --help",
         )
 
-    def format_help(self) -> str:
-        """The help as text."""
+    def format_help(self, formatter: argparse.HelpFormatter | None = None) -> str:
+        """The help as text, in our own layout."""
         return as_text(self.page())
 
     def page(self) -> HelpPage:

@@ -1,7 +1,5 @@
 """The changes of `list import`, for people."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

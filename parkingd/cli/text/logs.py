@@ -14,8 +14,6 @@ Invariants: one record is one line, whatever untrusted text a value holds (contr
 escaped); writing a log line never raises.
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import os
@@ -108,7 +106,7 @@ def is_journal(stream: TextIO) -> bool:
     a child process with redirected output inherits the variable too."""
     try:
         status = os.fstat(stream.fileno())
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return os.environ.get("JOURNAL_STREAM") == f"{status.st_dev}:{status.st_ino}"
 

@@ -1,7 +1,5 @@
 """The modes of gates and of admission in words: what applies, why, and until when."""
 
-from __future__ import annotations
-
 from datetime import datetime
 from typing import Final
 

@@ -9,8 +9,6 @@ drained, the count is written in their place. At exit the queue is flushed for a
 readers make progress.
 """
 
-from __future__ import annotations
-
 import io
 import os
 import select
@@ -87,7 +85,7 @@ class QueuedStream(io.TextIOBase):
 def _queued(stream: TextIO, writer: _Writer) -> TextIO:
     try:
         fd = stream.fileno()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return stream
     stream.flush()
     return cast(TextIO, QueuedStream(fd, stream.encoding or "utf-8", writer))

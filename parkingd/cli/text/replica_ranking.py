@@ -1,8 +1,6 @@
 """Chooses the rows and the origins that matter most, for a table of version vectors that has no
 room for all of them."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace

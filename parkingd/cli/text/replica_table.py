@@ -1,7 +1,5 @@
 """The table of `replicas`: a headline, the version vectors, and what has arrived and is kept."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator, Sequence
 from typing import Final

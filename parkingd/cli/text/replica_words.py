@@ -4,8 +4,6 @@ The headline and the state of each row come from the same rows, so they cannot d
 node may have received events since its last report, so what an old report lacks is an upper bound.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence

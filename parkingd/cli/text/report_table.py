@@ -1,7 +1,5 @@
 """The cells of a report for people: weekdays, lengths of stay in hours and minutes, and totals."""
 
-from __future__ import annotations
-
 from collections import Counter
 from datetime import datetime
 from typing import Final

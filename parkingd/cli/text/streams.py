@@ -1,7 +1,5 @@
 """Handles standard streams that a supervisor closed (``>&-``) before starting this process."""
 
-from __future__ import annotations
-
 import os
 import sys
 

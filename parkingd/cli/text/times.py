@@ -6,8 +6,6 @@ process's local time. A suffix such as ``Z`` or ``+01:00`` gives the zone, so a 
 can be pasted.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, timedelta
 from typing import Final
@@ -36,7 +34,7 @@ def local_time(text: str) -> str:
         return text
     try:
         moment = datetime.fromisoformat(text).astimezone()
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return text
     return moment.replace(tzinfo=None).isoformat(timespec="milliseconds")
 

@@ -5,8 +5,6 @@ concerns are normally transient: the node waits for something, or the state chec
 replicas differ. These two call for an operator only after a grace period.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ The documents have the format of a daemon's and pass through the same fold, so t
 only what the dashboard can show.
 """
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from itertools import pairwise

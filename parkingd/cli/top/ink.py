@@ -7,12 +7,10 @@ Invariants: no state is shown by colour alone; every line has exactly the reques
 script.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from itertools import groupby
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from rich.cells import cell_len, set_cell_size
 from rich.color import Color, ColorSystem
@@ -21,8 +19,8 @@ from rich.text import Text
 
 from parkingd.cli.text.colours import DARK_ORANGE, has_256_colours
 
-Line: TypeAlias = Text
-Part: TypeAlias = str | tuple[str, str]
+type Line = Text
+type Part = str | tuple[str, str]
 """Text, or text with a key of `PALETTE`."""
 
 WARNING_COLOUR: Final = Color.from_ansi(DARK_ORANGE)
@@ -79,7 +77,7 @@ class Cell(NamedTuple):
 
 BLANK: Final = Cell(" ", PALETTE["plain"])
 
-Row: TypeAlias = tuple[Cell, ...]
+type Row = tuple[Cell, ...]
 
 
 def line(*parts: Part) -> Line:

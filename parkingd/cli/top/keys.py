@@ -7,8 +7,6 @@ more bytes arrive in time. Unknown sequences are dropped.
 The terminal driver still turns Ctrl-C, Ctrl-Z and Ctrl-\\ into signals.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 import termios

@@ -8,8 +8,6 @@ need it. Each panel first gets its minimum height, then its preferred height; ev
 the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Which local daemon the dashboard watches, and what it asks the other local daemons."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor

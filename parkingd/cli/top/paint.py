@@ -5,8 +5,6 @@ merges changes that are close together, because a cursor movement costs bytes to
 wrapped in the markers of synchronised output, so that no terminal shows a partial frame.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

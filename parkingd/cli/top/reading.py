@@ -5,8 +5,6 @@ field that is missing or has the wrong type gets its default or an empty value, 
 raises. All text is made printable, so that it cannot move the cursor.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
@@ -14,7 +12,7 @@ from datetime import UTC, datetime
 from functools import cache
 from itertools import cycle
 from types import UnionType
-from typing import Any, Final, NamedTuple, TypeVar, get_args, get_origin, get_type_hints
+from typing import Any, Final, NamedTuple, get_args, get_origin, get_type_hints
 
 from parkingd.cli.top.phrases import phrase_of
 from parkingd.formats.documents.last_day import LastDay
@@ -29,8 +27,6 @@ HOUR_MINUTES: Final = 60
 WARNING_ENDED: Final = "warning_ended"
 """A node records this event when a warning has stayed away for `WARNING_DEBOUNCE_MS`. The dashboard
 lists it at the time of the end, so that it does not seem to end a later fault."""
-
-T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,7 +120,7 @@ def read_time_ms(text: object, default_ms: int) -> int:
     return default_ms if moment is None else int(moment.timestamp() * 1_000)
 
 
-def read(kind: type[T], document: Mapping[str, Any]) -> T:
+def read[T](kind: type[T], document: Mapping[str, Any]) -> T:
     """The document as an object of this dataclass."""
     record: type = kind
     values = {}

@@ -10,8 +10,6 @@ this, because O_NONBLOCK on the inherited descriptor would affect every process 
 including the shell.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import select

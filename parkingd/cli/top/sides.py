@@ -9,8 +9,6 @@ side still counts the former id under that name, so those events move to the ori
 origin is a sum: if each side has old events that the other lacks, only the difference shows.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ a picture that is checked to be current must change only when the dashboard does
 are drawn as shapes, because fonts leave gaps between them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from html import escape

@@ -1,7 +1,5 @@
 """The lines of the dashboard about the modes that depend on the time, and the limits of groups."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from datetime import datetime
 from typing import Final

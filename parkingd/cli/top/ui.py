@@ -3,12 +3,10 @@
 `press` returns the next state for a key. No key changes the car park: the dashboard is read-only.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import Enum
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from parkingd.cli.top.ink import UNICODE, Glyphs
 
@@ -34,8 +32,6 @@ SORTS: Final[Mapping[Panel, tuple[str, ...]]] = {
     Panel.GATES: ("number", "trouble", "owner", "epoch", "last car"),
 }
 """The sort orders of each sortable panel. The first is the default."""
-
-ValueT = TypeVar("ValueT")
 
 
 class Extent(NamedTuple):
@@ -187,7 +183,7 @@ def _poll_faster(ui: Ui) -> Ui:
     return replace(ui, interval_s=max(steps, default=ui.interval_s))
 
 
-def _without(choices: Mapping[Panel, ValueT], panel: Panel) -> dict[Panel, ValueT]:
+def _without[ValueT](choices: Mapping[Panel, ValueT], panel: Panel) -> dict[Panel, ValueT]:
     return {key: value for key, value in choices.items() if key is not panel}
 
 

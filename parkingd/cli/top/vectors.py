@@ -5,8 +5,6 @@ first loses the checksums and its wide gaps. Then the origins that do not fit ar
 column.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 

@@ -5,8 +5,6 @@ Callers say which node that is wherever it matters. They refuse a request that a
 particular node, such as `leave`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import closing

@@ -13,8 +13,6 @@ of them to load Python and modules); `call` returns within its timeout, and what
 then is never sent; a request to one daemon process is never answered by another.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import sys
@@ -325,7 +323,7 @@ def _socket_file(path: Path) -> tuple[int, int, int] | None:
     """The identity of the socket file (device, inode, ctime); None if there is no socket."""
     try:
         found = path.stat()
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None
     return (found.st_dev, found.st_ino, found.st_ctime_ns) if S_ISSOCK(found.st_mode) else None
 

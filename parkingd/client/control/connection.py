@@ -12,8 +12,6 @@ paused drops the clients that were connecting. Nothing is lost: requests are sen
 handshake.
 """
 
-from __future__ import annotations
-
 import socket
 import time
 from collections.abc import Callable
@@ -144,7 +142,7 @@ class Connection:
             self._unsent += self._parser.feed(data)
         except BlockingIOError:
             return False
-        except (OSError, WireError):
+        except OSError, WireError:
             data = b""
         if not data and self.is_established:
             self.close()

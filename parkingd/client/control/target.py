@@ -6,8 +6,6 @@ if the lock file beside its control socket is held. The search covers the given 
 or else all those of this user and of the system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple

@@ -5,8 +5,6 @@ them. So the report uses an allowlist. It keeps numbers, and the texts of a few 
 the program itself chooses. Every name is replaced by an alias, and all else is dropped.
 """
 
-from __future__ import annotations
-
 import platform
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What the machine shows about a daemon that does not answer: its process, service and files."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil
@@ -57,7 +55,7 @@ def _service() -> Iterator[Finding]:
     command = ["systemctl", "show", "-p", "LoadState,ActiveState,ExecMainStatus", "parkingd"]
     try:
         shown = subprocess.run(command, capture_output=True, timeout=SYSTEMCTL_S, check=False)
-    except (OSError, subprocess.TimeoutExpired):
+    except OSError, subprocess.TimeoutExpired:
         return
     unit = dict(it.partition("=")[::2] for it in shown.stdout.decode(errors="replace").split())
     if unit.get("LoadState") != "loaded" or (state := unit.get("ActiveState")) == "active":

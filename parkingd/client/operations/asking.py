@@ -8,15 +8,13 @@ A procedure that can return many items passes them to ``take_items`` page by pag
 `ControlClient.call` does. Procedures raise UsageError for invalid arguments.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Any, Protocol, TypeAlias
+from typing import Any, Protocol
 
 from parkingd.client.control.client import Trouble
 from parkingd.formats.documents.document_values import Document
 
-TakeItems: TypeAlias = Callable[[list[Document]], None]
+type TakeItems = Callable[[list[Document]], None]
 
 
 class Ask(Protocol):

@@ -5,8 +5,6 @@ They are listed first and then removed one by one, each by the dot of its stay, 
 meanwhile is not removed. Request ids are derived from one id, so a retry is safe.
 """
 
-from __future__ import annotations
-
 from hashlib import blake2b
 
 from parkingd.client.control.client import Trouble

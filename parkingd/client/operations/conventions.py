@@ -4,8 +4,6 @@ settings, and the error codes that leave the outcome unknown.
 `parkingd-ctl` and the Python interface share this module, so it has no slow imports.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

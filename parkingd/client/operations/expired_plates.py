@@ -1,7 +1,5 @@
 """The procedure that removes the expired entries from the list of known plates."""
 
-from __future__ import annotations
-
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.formats.documents.document_values import Document

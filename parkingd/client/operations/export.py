@@ -3,8 +3,6 @@
 Vehicles are written as ``plate,gate,time``, which ``import`` reads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import suppress
 from datetime import datetime, time, timedelta

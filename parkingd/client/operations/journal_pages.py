@@ -17,8 +17,6 @@ again. So the reader skips all events that are older than the last page that it 
 Invariants: every wait is bounded; sequence numbers increase unless a reset is reported.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator

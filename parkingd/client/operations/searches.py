@@ -1,7 +1,5 @@
 """Procedures that search the cars inside: by part of a plate, by similarity, and by age."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable

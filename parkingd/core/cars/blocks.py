@@ -8,8 +8,6 @@ Invariant: a flag's word changes only the blocks that a flag's word has set in i
 blocks keep their dates and fields, and the row applies in the time that they leave.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.core.cars.tickets import BY_WORD, Ticket, clipped, have_equal_terms, uncovered

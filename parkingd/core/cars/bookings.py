@@ -12,8 +12,6 @@ Invariant: after a write, every block and every period of another group applies 
 an entry was written concurrently, the pieces yield to it when the list is read.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import NamedTuple

@@ -4,8 +4,6 @@
 `StayTable`. `Stays.erase` calls it, and keeps the counters of visible stays up to date.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from parkingd.core.cars.stay_table import StayTable

@@ -8,8 +8,6 @@ Nothing is stored for this. The stay is either still in the table, hidden by the
 or a later tombstone names its request, whose effect has the time of the entry.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple

@@ -8,8 +8,6 @@ Invariants: the matches depend only on which plates are listed, and a reading th
 match has the same match under every wider setting.
 """
 
-from __future__ import annotations
-
 from parkingd.core.cars.plate_list import PlateList
 from parkingd.core.cars.rights import rights_of
 from parkingd.core.lot.registers import DAMAGED, LOOK_ALIKES, OFF

@@ -5,8 +5,6 @@ reappear. `protocol.replication.tombstone_collector` decides when tombstones los
 and when they are dropped.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 
 from parkingd.core.cars.stay_table import find_by_dot

@@ -5,8 +5,6 @@ arrival. The cause and the request id stay the same: clients see the same car, a
 gets the same answer as before.
 """
 
-from __future__ import annotations
-
 from parkingd.core.cars.stay_table import StayTable
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_REDATED, MATCHED_NONE, Enter, Exit
 from parkingd.core.events.records import Stay, Tombstone, dot_of, stay_cause

@@ -4,8 +4,6 @@ The hashes of the stays are added, so the order does not matter, and an entry or
 sums without a scan.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 from dataclasses import dataclass

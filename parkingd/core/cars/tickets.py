@@ -11,18 +11,16 @@ changes or ends the renewal. They are still stored apart. So a request or a nigh
 either part without deleting the other, and `list remove --from` can take a renewal back.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from itertools import pairwise, takewhile
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import Booking, Terms, group_key
 from parkingd.core.remarks import Coded
 
 NEVER_MS: Final = 2**63
 
-Span: TypeAlias = tuple[int, int]
+type Span = tuple[int, int]
 """A start and an end, in the form of `Ticket.start` and `Ticket.end`."""
 
 EXPLICIT: Final = "explicit"

@@ -11,8 +11,6 @@ A count by hand divides the visitors into two stacks: before and after the count
 the count only decide which plates the counted cars probably have.
 """
 
-from __future__ import annotations
-
 from bisect import bisect, insort
 from collections import Counter
 from collections.abc import Iterable, Sequence

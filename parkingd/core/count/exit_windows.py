@@ -9,11 +9,9 @@ A change at some time undoes the choices since then, and `update` repeats them. 
 are at the present time, and undo nothing.
 """
 
-from __future__ import annotations
-
 from bisect import bisect, bisect_left, insort
 from collections import Counter
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.count.sorted_lists import first_after, remove
 from parkingd.core.lot.horizon import Horizon
@@ -21,7 +19,7 @@ from parkingd.core.time.ids import HybridTime
 
 EXITS_AT_ONCE: Final = 100
 
-ExitWindow: TypeAlias = tuple[HybridTime, HybridTime, HybridTime]
+type ExitWindow = tuple[HybridTime, HybridTime, HybridTime]
 """(end, start, deadline): a replaced stay, which may take an exit after its start and up to the
 deadline. A site with a loop has one for each visit, and a `NamedTuple` is slow to create."""
 

@@ -14,8 +14,6 @@ A stay that is younger than `HISTORY` adds itself to ``as_long``, so a lot witho
 stay.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Final
 

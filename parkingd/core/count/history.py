@@ -1,7 +1,5 @@
 """The visits and exits of all plates in time order, after similar plates have been paired."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from heapq import merge

@@ -5,8 +5,6 @@ These rules apply from the first start, until `carpark.reconcile.count_migration
 registers that version 0.5.0 reads too.
 """
 
-from __future__ import annotations
-
 from parkingd.core.lot.horizon import Horizon, horizon_of
 from parkingd.core.lot.levels import LEVEL_OF_HORIZON, level_of
 from parkingd.core.lot.metadata import LotMetadata

@@ -7,17 +7,13 @@ connected to it by shared candidates, so only those choose again.
 Invariant: the pairs depend on the sets of visits and exits, and not on the order of the changes.
 """
 
-from __future__ import annotations
-
-from typing import TypeAlias
-
 from parkingd.core.count.visits import UnmatchedExit, Visit
 from parkingd.core.events.erased import is_erased
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import CompactIndex
 from parkingd.core.time.ids import HYBRID_MAX
 
-Pair: TypeAlias = tuple[Visit, UnmatchedExit]
+type Pair = tuple[Visit, UnmatchedExit]
 
 
 class Pairing:

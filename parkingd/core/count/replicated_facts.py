@@ -6,8 +6,6 @@
   count can then assign a misread exit to this car, instead of to another car.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

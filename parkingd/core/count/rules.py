@@ -1,7 +1,5 @@
 """What the settings and the devices of a lot mean for its estimate."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.core.count.inherited_rules import (

@@ -7,8 +7,6 @@ A count by hand fixes the number of the cars that came before it, and only their
 that number. Those cars get the plates of the most likely visits. Any further cars have no plate.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Iterator
 from functools import cached_property

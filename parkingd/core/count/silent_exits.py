@@ -5,8 +5,6 @@ with the same hours of the earlier days on which cars came in. So a night, a wee
 without traffic is no silence, and nor is the working day of a staff car park.
 """
 
-from __future__ import annotations
-
 from bisect import bisect, bisect_left
 from typing import Final
 

@@ -10,8 +10,6 @@ depend on the order in which the exits choose.
 Invariant: a visit is ended exactly if more exits than ended visits come after it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect, bisect_left, insort
 
 from parkingd.core.count.sorted_lists import contains, first_after, remove

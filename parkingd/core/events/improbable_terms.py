@@ -1,7 +1,5 @@
 """The warnings about typed hours and ends that are valid, but that hardly anybody means."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from typing import Final

@@ -5,8 +5,6 @@ time in the zone of the entry (see `core.time.zones`). Hours that run past midni
 day on which they begin.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Set
 from functools import lru_cache

@@ -17,8 +17,6 @@ Version 0.2.0 has stored registers without that field. Such a token or password 
 snapshot of another member has supplied the hash.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b32encode
 from collections.abc import Iterable, Mapping

@@ -6,8 +6,6 @@ its position and a hash chain over all events, so equal heads mean equal logs. P
 their erased form (see `core.events.erased`), so erasing a plate changes no head.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from hashlib import blake2b
 from typing import Final, NamedTuple

@@ -9,8 +9,6 @@ that dies half way leaves the old text whole, and repeated changes add no regist
 arrives before its pieces, the checksum fails and the node keeps the text that it had.
 """
 
-from __future__ import annotations
-
 import re
 from base64 import b32encode
 from hashlib import blake2b

@@ -1,7 +1,5 @@
 """The kinds of device tables: their keys, their checks, and the devices that they describe."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

@@ -8,11 +8,9 @@ table.
 `device_tables` checks the tables and makes these classes from them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from parkingd.core.lot.table_keys import Table
 
@@ -225,9 +223,6 @@ class CameraPlace(NamedTuple):
         )
 
 
-_E = TypeVar("_E", bound=Endpoint)
-
-
 @dataclass(frozen=True, slots=True)
 class Devices:
     """All devices of a lot."""
@@ -313,7 +308,7 @@ class Devices:
     def with_passwords(self, unseal: Callable[[Endpoint], str | None]) -> Devices:
         """These devices with the passwords that ``unseal`` returns."""
 
-        def unsealed(device: _E) -> _E:
+        def unsealed[E: Endpoint](device: E) -> E:
             return replace(device, password=unseal(device)) if device.secret else device
 
         return Devices(

@@ -1,7 +1,5 @@
 """The keys that say how nodes connect to a device: its address, its login, and TLS."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, TypedDict
 

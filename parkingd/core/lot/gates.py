@@ -13,8 +13,6 @@ by more than one. Rendezvous hashing (highest random weight; Thaler and Ravishan
 ties, so the order of the inputs does not matter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from functools import lru_cache
 from hashlib import blake2b

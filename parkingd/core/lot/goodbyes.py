@@ -5,8 +5,6 @@ register when it is back. So every member knows of the goodbye, also after a res
 joined later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final, NamedTuple

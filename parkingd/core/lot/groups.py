@@ -12,8 +12,6 @@ The group of a car that only a count by hand has found is unknown. Under `count 
 takes an unused reserved space first, so that the tenants of a new site do not shut out visitors.
 """
 
-from __future__ import annotations
-
 from base64 import b32encode
 from collections.abc import Mapping
 from functools import lru_cache

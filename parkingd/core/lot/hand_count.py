@@ -12,8 +12,6 @@ later count. Its value is absolute: nodes that record the same reading write the
 `count likely` starts from the counted cars instead: see `core.count.view`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

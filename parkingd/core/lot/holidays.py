@@ -4,8 +4,6 @@ A *day* is the number of a local date, counted from 1970. The register has the t
 hexadecimal digits for each day and ``-`` in a range, because it holds at most 200 characters.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 from typing import Final, NamedTuple

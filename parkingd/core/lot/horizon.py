@@ -6,8 +6,6 @@ advances the horizon (`carpark.reconcile.count_horizon`). Two registers keep wha
 tombstones still mean for the count.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.core.events.kinds import Setting

@@ -4,8 +4,6 @@
 Its URL is stored and sealed like the password of a device.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

@@ -12,8 +12,6 @@ snapshot or a partition. When a node records a car that takes the lot across one
 node writes this register at the same time.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from ipaddress import IPv4Address

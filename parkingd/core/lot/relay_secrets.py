@@ -4,8 +4,6 @@ A URL, a header or a payload may have a key that opens the barrier. Only an oper
 devices, but every reader sees the journal, and the broker may get its events.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,8 +1,6 @@
 """Reads the tables that configure relays. A relay is a preset for a known make, or of a general
 kind whose table spells out the command."""
 
-from __future__ import annotations
-
 import re
 from typing import Final, NamedTuple
 

@@ -6,8 +6,6 @@ The *roster* is every replica that the local context or any received vector name
 removes a replica from it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Set
 
 from parkingd.core.lot.agreed_log import AGREED

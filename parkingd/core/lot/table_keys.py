@@ -1,14 +1,12 @@
 """The keys of a table of settings: their declaration, and the check of a table against it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.core.remarks import Coded, about_field, reworded
 from parkingd.errors import UsageError
 
-Table: TypeAlias = Mapping[str, object]
+type Table = Mapping[str, object]
 
 _TYPE_NAMES: Final = {
     str: "a string",

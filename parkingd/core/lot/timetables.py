@@ -16,8 +16,6 @@ have ended.
 All times are wall milliseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

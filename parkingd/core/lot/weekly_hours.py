@@ -12,8 +12,6 @@ A packed row is hexadecimal: two digits with one bit for each weekday, and then 
 first minute and three for the end of each range.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -16,8 +16,6 @@ Version 0.1.0 used an older rule: `legacy_key`. Its records keep their keys for 
 exist, and `without_region` finds the keys that may be the same plate.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from base64 import b32encode

@@ -13,12 +13,10 @@ is deleted from each. So a few lookups in an index of the wanted plates find all
 alike (symmetric deletion: W. Garbe, SymSpell, 2012).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from operator import ne
-from typing import Final, Generic, Protocol, TypeAlias, TypeVar
+from typing import Final, Protocol
 
 from parkingd.core.plates.normalization import PLATE_LENGTH_MAX, TAG, is_tag, without_region
 
@@ -40,9 +38,7 @@ class _HasPlate(Protocol):
     def plate(self) -> str: ...
 
 
-_T = TypeVar("_T", bound=_HasPlate)
-
-Index: TypeAlias = dict[str, dict[str, None]]
+type Index = dict[str, dict[str, None]]
 """Folded form, whole or with one character missing -> the plates that have this form."""
 
 
@@ -198,16 +194,16 @@ class SimilarPlates:
         return {other: cost for cost, other in sorted(costs)}
 
 
-class CompactIndex(Generic[_T]):
+class CompactIndex[T: _HasPlate]:
     """An index that finds items by a similar plate, and needs little memory. Unlike `SimilarPlates`
     it stores one key for each plate, and a lookup tries every edit. That suits many plates that
     change often and are rarely searched."""
 
     def __init__(self) -> None:
-        self._items: dict[str, tuple[_T, ...]] = {}
+        self._items: dict[str, tuple[T, ...]] = {}
         self._characters = {""}
 
-    def add(self, item: _T) -> None:
+    def add(self, item: T) -> None:
         """Add an item."""
         form = folded(item.plate)
         self._items[form] = (*self._items.get(form, ()), item)
@@ -219,7 +215,7 @@ class CompactIndex(Generic[_T]):
         if rest := tuple([it for it in self._items.pop(form, ()) if it != item]):
             self._items[form] = rest
 
-    def like(self, plate: str) -> list[tuple[_T, int]]:
+    def like(self, plate: str) -> list[tuple[T, int]]:
         """The items of the other plates that are like this one, with their distance."""
         form = folded(plate)
         # Each gap replaces no character or one. Filling it with "" gives the deletions.

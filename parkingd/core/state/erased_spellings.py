@@ -9,8 +9,6 @@ other spellings:
     `ONE_REGION`, no such key is erased.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.erased import erased_key, erasure_register

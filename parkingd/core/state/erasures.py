@@ -5,8 +5,6 @@ whose register is ahead of that clock is *capped*, and is extended as the clock 
 argument ``now`` is the last time of that clock. `core.events.erased` defines what replaces a plate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from parkingd.core.cars.plate_list import PlateList

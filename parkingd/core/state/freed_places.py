@@ -13,8 +13,6 @@ again when its taker leaves, and useless when all cars that came before it have 
 Invariant: each freed place has an exit of its own, and a stay of its own that began before it.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from collections import Counter
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ Each of the two has a band of hysteresis: it is set at one number of cars, and c
 one. Within the band, the result depends on the past, so a register stores it for all nodes.
 """
 
-from __future__ import annotations
-
 from parkingd.core.lot.groups import GroupSpaces
 from parkingd.core.lot.registers import HELD_KEYS, SPACES_MAX
 from parkingd.core.state.lot_state import LotState

@@ -15,8 +15,6 @@ Under `count likely`, a change that marks thousands of slots leaves the view *be
 Invariant: unless it is behind, `current` equals a full count of the counted stays at that time.
 """
 
-from __future__ import annotations
-
 from heapq import heappop, heappush, nsmallest
 from typing import Final, NamedTuple
 

@@ -6,12 +6,10 @@ a year ago. So each value is weighted by the size of its lot's history. The valu
 wins, and wall clocks decide only between lots of exactly equal weight.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
-Values: TypeAlias = tuple[int | str, ...]
+type Values = tuple[int | str, ...]
 """The values of registers that are always written together, in the order of the registers."""
 
 OUTWEIGH_FACTOR: Final = 10

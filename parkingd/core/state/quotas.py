@@ -8,8 +8,6 @@ A car is in the queue while it counts as inside and has a ticket, also outside t
 Of the cars that share a permit, only the first is in the queue of its group.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, insort
 from enum import Enum, auto
 from typing import NamedTuple

@@ -5,8 +5,6 @@ lost with the replica's disk, and never arrives. No later version writes a seal,
 directories may hold one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from parkingd.core.events.kinds import Seal

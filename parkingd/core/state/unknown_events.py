@@ -6,8 +6,6 @@ After an upgrade, `LotState.apply_unknown` applies the event. If its dot was cov
 meantime, the dot stays in `Stays.early`, as if the event had not arrived.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.cars.stay_table import UnsavedChanges

@@ -16,20 +16,18 @@ Source: the causal context of Almeida, Shoker and Baquero, "Delta State Replicat
 (2018), section 7, in the form of intervals.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.time.ids import ReplicaId
 
-Span: TypeAlias = tuple[int, int]
+type Span = tuple[int, int]
 """Inclusive (first, last) seqs of one origin."""
 _FIRST: Final = 0
 _LAST: Final = 1
 
-Part: TypeAlias = tuple[ReplicaId, int, tuple[Span, ...]]
+type Part = tuple[ReplicaId, int, tuple[Span, ...]]
 """(origin, upto, intervals): the dots of one origin."""
 
 

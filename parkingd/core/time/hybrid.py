@@ -10,8 +10,6 @@ Source: Kulkarni, Demirbas, Madappa, Avva and Leone, "Logical Physical Clocks" (
 the compact form of its section 6.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,25 +1,23 @@
 """Replicas, dots and times, as plain ints and tuples so that bulk state stays small."""
 
-from __future__ import annotations
-
 import struct
 from base64 import b32decode, b32encode
 from random import Random
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
-ReplicaId: TypeAlias = int
+ReplicaId = int
 """The random 64-bit identity that mints dots. No two data directories share one."""
 
-Dot: TypeAlias = tuple[ReplicaId, int]
+Dot = tuple[ReplicaId, int]
 """(replica, seq): the identity of one event. The seq counts from 1 without gaps."""
 
 DOT_ORIGIN: Final = 0
 DOT_SEQ: Final = 1
 
-HybridTime: TypeAlias = int
+HybridTime = int
 """A hybrid logical clock value: 48 bits of milliseconds since 1970, then a 16-bit counter."""
 
-Vector: TypeAlias = dict[ReplicaId, int]
+type Vector = dict[ReplicaId, int]
 """A version vector: replica -> highest contiguous seq."""
 
 REQUEST_ID_BYTES: Final = 16

@@ -6,8 +6,6 @@ which it changes. So every node computes the same local time, whatever its own z
 zone files it has. See POSIX.1-2017, section 8.3, and RFC 8536, section 3.3.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from itertools import pairwise, product

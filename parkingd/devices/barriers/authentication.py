@@ -3,8 +3,6 @@
 Source: RFC 7617 (basic); RFC 7616 section 3.4 (digest).
 """
 
-from __future__ import annotations
-
 import hashlib
 import itertools
 import re

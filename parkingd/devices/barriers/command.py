@@ -5,8 +5,6 @@ no client and no other node can choose what a node executes. A program runs with
 its arguments are passed exactly as they are written.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

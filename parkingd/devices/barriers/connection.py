@@ -10,16 +10,14 @@ request.
 A name server that is slow or down delays no command: see `system.host_names`.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import os
 import socket
 import ssl
 import struct
-from collections.abc import Iterator
-from typing import TYPE_CHECKING, Final
+from collections.abc import Buffer, Iterator
+from typing import Final
 
 from parkingd.core.lot.devices import RESPONSE_MS, STILL_SEALED, Endpoint
 from parkingd.devices.barriers.failure import DeviceError, check_deadline
@@ -27,9 +25,6 @@ from parkingd.devices.barriers.tls import fingerprint_of, secured
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.system.clock import boot_ms
 from parkingd.system.host_names import UNRESOLVED, HostName
-
-if TYPE_CHECKING:
-    from _typeshed import WriteableBuffer
 
 DELIVERY_MS: Final = 1_000
 """The kernel drops a request that the device has not acknowledged after this time."""
@@ -137,7 +132,7 @@ class _Response(io.RawIOBase):
     def readable(self) -> bool:
         return True
 
-    def readinto(self, buffer: WriteableBuffer) -> int:
+    def readinto(self, buffer: Buffer) -> int:
         peer, until_ms = self._connection.peer, self._connection.until_ms
         if boot_ms() > until_ms:
             raise TimeoutError

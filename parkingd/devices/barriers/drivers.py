@@ -1,7 +1,5 @@
 """The drivers, which turn an order for a relay or a sign into the request of its kind."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

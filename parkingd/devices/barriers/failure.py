@@ -1,7 +1,5 @@
 """The error of a request to a relay or a sign."""
 
-from __future__ import annotations
-
 from parkingd.errors import RemoteError
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.system.clock import boot_ms

@@ -6,8 +6,6 @@ challenge is missing or has expired, the rejected request is sent again under th
 other request is sent twice: only the status 401 proves that the device has not executed it.
 """
 
-from __future__ import annotations
-
 import http.client
 import re
 import socket
@@ -117,7 +115,7 @@ class HttpClient:
                 is_reusable = self._relay.tls and not response.will_close
                 is_needed = response.status < HTTPStatus.BAD_REQUEST or is_reusable
                 body = response.read(BODY_BYTES_MAX) if is_needed else b""
-            except (http.client.HTTPException, ValueError):
+            except http.client.HTTPException, ValueError:
                 raise DeviceError(BarrierFault.NO_ANSWER, "no valid HTTP response") from None
         return response, body.decode(errors="replace")
 

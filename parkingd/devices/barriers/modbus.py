@@ -3,8 +3,6 @@
 Source: Modbus Application Protocol Specification V1.1b3, sections 6 and 7.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """A relay that takes its command from the MQTT broker, through the node's `mqtt.link`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Fills the placeholders of a command. Each value is escaped for the place where it stands."""
 
-from __future__ import annotations
-
 import html
 import json
 import re

@@ -4,8 +4,6 @@ A pulse is one request that the device ends by itself, so a node that dies leave
 No preset has a request that switches off, toggles or closes.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.devices import HttpCommand, HttpRequest

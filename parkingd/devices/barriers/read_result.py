@@ -1,7 +1,5 @@
 """What a successful read of a relay or a sign has found."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

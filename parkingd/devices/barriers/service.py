@@ -5,13 +5,11 @@ have a further thread, so that a pulse never waits for a read. Every order is tr
 node repeats.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.lot.devices import MQTT, NO_DEVICES, Devices, Display, Relay
 from parkingd.devices.barriers.command import CommandRelay
@@ -43,8 +41,8 @@ HEAD_START_S: Final = 0.002
 """The event loop waits this long for a write while no other order is pending. Otherwise the thread
 of the device would wait for the interpreter after each system call."""
 
-Device: TypeAlias = Relay | Display | CommandRelay
-Result: TypeAlias = Callable[[BarrierFault | None, str, bool | None], Fact]
+type Device = Relay | Display | CommandRelay
+type Result = Callable[[BarrierFault | None, str, bool | None], Fact]
 """Makes the fact for an order from its fault, the detail, and the output that was read."""
 
 

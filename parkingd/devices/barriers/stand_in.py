@@ -5,8 +5,6 @@ board; the first byte of a request tells them apart. It also has Modbus register
 in for a sign. It needs no password.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import socket
@@ -104,7 +102,7 @@ class _Handler(socketserver.StreamRequestHandler):
         try:
             status = "200 OK"
             result = self._shelly_result(line.split()[1])
-        except (LookupError, ValueError, OverflowError):
+        except LookupError, ValueError, OverflowError:
             status = "404 Not Found"
             result = {"message": "the stand-in has no such request"}
         body = json.dumps(result)

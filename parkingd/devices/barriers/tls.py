@@ -1,7 +1,5 @@
 """TLS to a device: the handshake, and the check of its certificate."""
 
-from __future__ import annotations
-
 import hashlib
 import socket
 import ssl

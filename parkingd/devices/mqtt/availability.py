@@ -9,8 +9,6 @@ For a camera that it cannot reach, Frigate reports ``online`` during each attemp
 once a return has proved false, the next one must last `STEADY_MS`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

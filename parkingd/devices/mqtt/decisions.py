@@ -4,8 +4,6 @@ A denial is only in the journal of one node, but every node sees it at the broke
 becomes the publisher has the same decisions as its predecessor.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 

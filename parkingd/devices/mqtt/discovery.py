@@ -6,8 +6,6 @@ topic, the will of one dead node would make the sensors unavailable.
 Source: home-assistant.io/integrations/mqtt, "Device discovery payload".
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Iterable

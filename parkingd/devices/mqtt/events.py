@@ -11,8 +11,6 @@ its predecessor left out.
 | another observation, such as a warning    | the publisher, from its own view   |
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import threading
@@ -90,7 +88,7 @@ class PendingEvents:
         """Take a message under the topic of the events, which any client may have sent."""
         try:
             self.confirm(str(json.loads(payload)["id"])[:32])
-        except (ValueError, LookupError, TypeError, RecursionError):
+        except ValueError, LookupError, TypeError, RecursionError:
             return
 
     def _message(self, id_: str, event: Document) -> Document:

@@ -9,8 +9,6 @@ A retained message never records a car. Any other message that has waited is a l
 submitted in order, but none waits for the response to the car before it.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable

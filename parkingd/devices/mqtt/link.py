@@ -21,8 +21,6 @@ the command is confirmed when the broker sends it back.
 The link waits for its socket itself, because paho's loop refuses a descriptor above 1,023.
 """
 
-from __future__ import annotations
-
 import selectors
 import socket
 import ssl

@@ -13,8 +13,6 @@ No retained message has a plate, or a free text that could hold one: a node coul
 message after its broker or prefix has changed.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 All work is on threads of its own, so a broker that is away, slow or refusing delays nothing else.
 """
 
-from __future__ import annotations
-
 import asyncio
 import hashlib
 import logging

@@ -1,7 +1,5 @@
 """The topics under which a lot is published, and the filters of cameras."""
 
-from __future__ import annotations
-
 from typing import Final
 
 ONLINE: Final = "online"

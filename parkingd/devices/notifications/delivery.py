@@ -5,15 +5,13 @@ repeat the message for every target. Once some target has the message, the retri
 therefore happen here, where Apprise remembers who has which piece of it.
 """
 
-from __future__ import annotations
-
 import re
 import ssl
 import time
 from collections.abc import Callable
 from smtplib import SMTP, SMTPRecipientsRefused, SMTPResponseException
 from types import MethodType
-from typing import Final, TypeAlias, cast
+from typing import Final, cast
 from urllib.parse import unquote
 
 from apprise import Apprise, AppriseAsset, NotifyFormat, OverflowMode
@@ -35,7 +33,7 @@ _FILE_OPTION: Final = re.compile(r"(?i)[?&;][\s+]*(template|(key|sub)file|pgp(ke
 send away the files of the machine."""
 _DISCORD_MARKUP: Final = re.compile(r"(?m)[\\*_~`|\[\]<>#]|^-")
 
-_Refused: TypeAlias = dict[str, tuple[int, bytes]]
+type _Refused = dict[str, tuple[int, bytes]]
 """Address -> the response of the mail server."""
 
 

@@ -4,8 +4,6 @@ Apprise returns no status and raises no error. Its log shows the exception that 
 the statuses are taken from the standard library, which is patched for the life of the worker.
 """
 
-from __future__ import annotations
-
 import logging
 import os
 import smtplib

@@ -1,7 +1,5 @@
 """What a worker tells the daemon."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Runs one `worker` process for each delivery and each check of a URL."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -11,8 +11,6 @@ or XML is the message; without one, the fields are.
 Invariant: the result does not depend on how the body is divided into pieces.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 from urllib.parse import unquote_to_bytes

@@ -1,7 +1,5 @@
 """The configuration of one camera, with methods that read the fields of one message."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -18,8 +18,6 @@ if the caller marks it as urgent. An offset that is not confirmed is dropped whe
 up with the node's clock, because that shows that the offset came from a buffered message.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from datetime import UTC, datetime, tzinfo
@@ -85,7 +83,7 @@ def parse_stamp(text: str, zone: tzinfo | None, now_s: float) -> Stamp | None:
         both = [found.replace(tzinfo=assumed, fold=fold).timestamp() for fold in (0, 1)]
         face_ms = round(found.replace(tzinfo=UTC).timestamp() * 1_000)
         return Stamp(min(both, key=lambda at_s: abs(at_s - now_s)), face_ms, zone is None)
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return None
 
 

@@ -1,7 +1,5 @@
 """The part of a camera's message or URL that is shown to people: no pictures and no secrets."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Final

@@ -3,8 +3,6 @@
 ``tests/unit/formats/cameras/samples.py`` has each kind of message, with the address of its source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final

@@ -23,8 +23,6 @@ such an event is rewritten as an ``end``. Its delay is measured against the obje
 so Frigate's clock may be wrong.
 """
 
-from __future__ import annotations
-
 import math
 from copy import copy
 from dataclasses import dataclass, field

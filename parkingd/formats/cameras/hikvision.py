@@ -4,8 +4,6 @@ The body of that message is only a picture. Its bytes may happen to parse as a f
 so the body counts only if it is an event about a car itself.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Final

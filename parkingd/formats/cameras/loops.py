@@ -1,7 +1,5 @@
 """Finds the cars in the messages of an induction loop or a light beam."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.errors import UsageError

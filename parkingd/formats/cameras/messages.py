@@ -5,8 +5,6 @@ the root element are dropped. A repeated element becomes a list, and an attribut
 whose name begins with ``@``. A JSON array is several messages.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final
 from xml.parsers import expat
@@ -40,7 +38,7 @@ def read_messages(content_type: str, text: Text) -> list[Message]:
 def _json(text: str) -> list[Message]:
     try:
         found = json.loads(text)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise UsageError("the message is not valid JSON") from None
     messages = found if isinstance(found, list) else [found]
     if not messages or not all(isinstance(message, dict) for message in messages):

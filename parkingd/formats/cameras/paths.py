@@ -7,14 +7,12 @@ If the path of the plate passes through a list, each item is one car, and the ot
 resolved with only that item in the list.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, Final
+from typing import Any
 
 from parkingd.formats.cameras.messages import ELEMENT_TEXT, Message
 
-_ABSENT: Final = object()
+_ABSENT = sentinel("_ABSENT")
 
 
 def text_at(message: Message, path: str) -> str | None:

@@ -4,8 +4,6 @@ A picture is a JPEG or PNG file, known by its first bytes: a part of a multipart
 base64. The largest is taken, which is the scene and not the crop of the plate.
 """
 
-from __future__ import annotations
-
 import binascii
 import re
 from collections.abc import Generator
@@ -66,7 +64,7 @@ def _largest_picture(body: mmap, content_type: str) -> Generator[None, None, _Sp
     return largest
 
 
-def _decode_to_front(body: mmap, span: _Span) -> Generator[None, None, None]:
+def _decode_to_front(body: mmap, span: _Span) -> Generator[None]:
     """Write the bytes of the picture to the start of the map, one piece in each step."""
     body.seek(0)
     at = span.start

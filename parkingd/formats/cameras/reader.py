@@ -14,8 +14,6 @@ The reader remembers the camera's clock (see `clock`) and its latest cars. It lo
 restart, but no entry or exit is lost by that.
 """
 
-from __future__ import annotations
-
 import hashlib
 import threading
 from collections import Counter, deque

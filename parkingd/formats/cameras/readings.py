@@ -1,9 +1,7 @@
 """What a camera's message means. No reason, hint or warning contains a plate."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import Final
 
 OTHER_FORMAT: Final = "other_format"
 """The error code for a message that does not have the format of its camera."""
@@ -52,4 +50,4 @@ class NotUnderstood:
     hint: str = ""
 
 
-Reading: TypeAlias = Car | Heartbeat | PassedOver | NotUnderstood
+type Reading = Car | Heartbeat | PassedOver | NotUnderstood

@@ -1,7 +1,5 @@
 """The cameras that one node serves: those of its own file, and the replicated ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from parkingd.core.lot.devices import NO_DEVICES, Devices

@@ -1,7 +1,5 @@
 """Reads a camera's message from a file, which has no Content-Type header."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 from urllib.parse import urlencode

@@ -4,8 +4,6 @@ These faults make ``--check-config`` fail. The daemon still starts, so that one 
 not stop the other lanes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

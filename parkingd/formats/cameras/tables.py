@@ -1,7 +1,5 @@
 """Parses the ``[cameras.NAME]`` configuration tables, with defaults from each camera's format."""
 
-from __future__ import annotations
-
 import difflib
 import re
 from dataclasses import replace
@@ -277,7 +275,7 @@ class _Table:
             return timezone(-span if offset[1] == "-" else span)
         try:
             return ZoneInfo(name)
-        except (LookupError, ValueError, OSError):
+        except LookupError, ValueError, OSError:
             hint = (
                 'give a zone of /usr/share/zoneinfo, as "Europe/Berlin", or an offset, as "-05:00"'
             )

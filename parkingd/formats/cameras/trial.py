@@ -1,7 +1,5 @@
 """Says what a camera's message would record, and why, without recording it."""
 
-from __future__ import annotations
-
 from typing import Any, assert_never
 
 from parkingd.formats.cameras.bodies import BodyReducer

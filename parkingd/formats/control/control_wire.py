@@ -17,8 +17,6 @@ whatever the bytes; requests are at most 64 KiB, so that the worst of them decod
 milliseconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from operator import itemgetter
 from typing import Any, Final, NamedTuple, NoReturn, cast

@@ -8,8 +8,6 @@ Invariant: for any input, `ZmtpSession.feed` returns or raises WireError. It buf
 partial frame, of up to `REQUEST_BYTES_MAX` in the daemon and `REPLY_BYTES_MAX` in a client.
 """
 
-from __future__ import annotations
-
 import struct
 from collections import deque
 from collections.abc import Sequence

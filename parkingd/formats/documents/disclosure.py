@@ -4,8 +4,6 @@ Such a client may see only the plate of its own request. The roles in the verb t
 lists of plates. `without_other_plates` removes other plates from the responses that it does get.
 """
 
-from __future__ import annotations
-
 from typing import Any, Final
 
 from parkingd.formats.documents.document_values import Document

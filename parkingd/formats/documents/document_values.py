@@ -8,27 +8,26 @@ Unknown columns at the end of a row are ignored. Columns that most rows lack go 
 `SPARSE_COLUMNS`.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, date, datetime, tzinfo
 from functools import lru_cache
-from typing import Any, Final, TypeAlias
+from typing import Any, Final
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, effective
 from parkingd.core.events.terms import Booking
 from parkingd.core.time.ids import replica_hex
+lazy from parkingd.core.cars.rights import ticket_end_ms
 
 API: Final = "parkingd/v1"
 
 ENVELOPE: Final = ("api", "kind", "node", "at")
 """The fields that every document has besides its body."""
 
-Document: TypeAlias = dict[str, Any]
+Document = dict[str, Any]
 """One JSON object."""
 
-Rows: TypeAlias = Sequence[Sequence[Any]]
+type Rows = Sequence[Sequence[Any]]
 """The rows of one page; all have the same columns."""
 
 WALL_MS_MAX: Final = 253_402_300_799_999
@@ -40,7 +39,7 @@ def ms_of(moment: datetime) -> int:
     is local time."""
     try:
         seconds = moment.timestamp()
-    except (ValueError, OverflowError):  # Python has no local time on the first and the last day.
+    except ValueError, OverflowError:  # Python has no local time on the first and the last day.
         seconds = moment.replace(tzinfo=UTC).timestamp()
     return min(round(seconds * 1_000), WALL_MS_MAX)
 
@@ -282,8 +281,6 @@ def _distribute_sources(item: Document) -> None:
 def _use_effective_dates(item: Document) -> None:
     """Give the periods of a listed plate the dates on which they apply, and add the end of the
     ticket to the item."""
-    from parkingd.core.cars.rights import ticket_end_ms  # noqa: PLC0415 - slow to load
-
     stored = periods_of(item) if item["until"] or item["later"] else []
     if (periods := effective(stored)) != stored:
         first, *later = map(period_item, periods)

@@ -8,13 +8,11 @@ differ only for paged answers, which are sent as bare rows: that takes a tenth o
 node's event loop, and the client converts the rows with the same function.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import is_dataclass
 from functools import cache
 from types import UnionType
-from typing import Annotated, Any, Final, TypeAlias, Union, get_args, get_origin, get_type_hints
+from typing import Annotated, Any, Final, Union, get_args, get_origin, get_type_hints
 
 from parkingd.core.json_keys import Key
 from parkingd.core.lot.gates import FencingToken
@@ -30,7 +28,7 @@ from parkingd.formats.documents.document_values import (
 from parkingd.protocol.api.json_forms import Form
 from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
 
-_Writer: TypeAlias = Callable[[Any], Any]
+type _Writer = Callable[[Any], Any]
 
 _KINDS: Final = {LogPage: "EventList", Failure: "Error"}
 """The kinds that differ from the name of their class."""

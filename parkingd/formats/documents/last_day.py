@@ -15,8 +15,6 @@ unknown before the first journal line or car, and before its last snapshot trans
 Invariant: no plate is stored.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The documents `Office` and `SearchResult`: the node's state, joined with journal lines."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime

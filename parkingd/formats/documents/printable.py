@@ -1,7 +1,5 @@
 """Escapes control characters, so that text from a user stays text in any output."""
 
-from __future__ import annotations
-
 
 def printable(text: str) -> str:
     """The text with every character that is not printable escaped."""

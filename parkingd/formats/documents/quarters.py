@@ -7,8 +7,6 @@ module computes them for an ephemeral daemon, which keeps none.
 Invariant: no plate is stored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 

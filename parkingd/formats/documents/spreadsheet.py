@@ -5,8 +5,6 @@ Such a cell is prefixed with an apostrophe. A cell with apostrophes before the f
 more, so that two different texts never produce the same cell.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -4,8 +4,6 @@ The time of a journal event never changes, because readers identify a journal by
 Instead, ``moved`` in an EventList holds the correction for each affected event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import datetime
 from typing import Any

@@ -7,8 +7,6 @@ The counts hold only changes, not the occupancy before the first quarter. Occupa
 computed backwards from the number of cars inside now.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone, tzinfo

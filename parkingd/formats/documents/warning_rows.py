@@ -1,7 +1,5 @@
 """The warnings of a `Status` as rows, which every screen shows in the same order."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

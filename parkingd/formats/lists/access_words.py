@@ -4,8 +4,6 @@ A word is compared like a column name (see `column_names`). Some words are ambig
 be a colour and ``block`` a building. They count only in a column that is about access.
 """
 
-from __future__ import annotations
-
 import re
 from enum import Enum
 from functools import lru_cache

@@ -4,8 +4,6 @@ The user's choices come first. A column that may say that a car has left is eith
 the whole list is refused with the flag that settles it.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final, NamedTuple

@@ -10,13 +10,11 @@ zone), and any other columns. In a list without exits, a row that is valid in th
 refused because of another column. It is read without that column, with a warning.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from itertools import chain
-from typing import IO, Final, NamedTuple, TypeAlias
+from typing import IO, Final, NamedTuple
 
 from parkingd.errors import UsageError
 from parkingd.formats.lists.car_columns import CarColumns, ColumnChooser
@@ -43,7 +41,7 @@ _LONG_WORD: Final = re.compile(r"[^\W\d_]{5}")
 _TIME_FIELDS: Final = ("date", "time", "exit-date", "exit-time")
 _NOT_CARS: Final = "not read as cars"
 
-AnyRow: TypeAlias = Row | LeftRow | BadRow | SkippedRow
+type AnyRow = Row | LeftRow | BadRow | SkippedRow
 
 
 class ListOptions(NamedTuple):

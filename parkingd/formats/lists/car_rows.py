@@ -5,8 +5,6 @@ gives the same result for a whole table, in any format. It applies only if no ro
 causes a warning or an error.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from functools import lru_cache, partial

@@ -4,17 +4,13 @@ A reader that cannot tell what a decisive column or word means does not guess. I
 list, and its hint has the flags that settle the question, quoted for a shell.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from parkingd.errors import UsageError
-
-if TYPE_CHECKING:  # Every command loads this module, and dataclasses are slow to load.
-    from parkingd.protocol.api.list_table import ListTable
+lazy from parkingd.protocol.api.list_table import ListTable
 
 DAY_FIRST: Final = "day-first"
 MONTH_FIRST: Final = "month-first"

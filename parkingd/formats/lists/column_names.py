@@ -6,8 +6,6 @@ A name is compared without case, accents, spaces and punctuation: ``Entry time``
 values.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Sequence

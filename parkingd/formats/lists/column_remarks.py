@@ -1,8 +1,6 @@
 """The remarks about single columns of a list of known plates. They are for programs, which look
 for their codes in the JSON. People get the `column_table` instead."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -2,8 +2,6 @@
 in the rows whose cars may come in. It judges no value: a person sees ``Suspended 1`` at a glance.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Sequence

@@ -1,7 +1,5 @@
 """What the columns of a list contain: a summary of all rows, from which their meaning is chosen."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Sequence

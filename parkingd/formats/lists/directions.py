@@ -5,8 +5,6 @@ If this column were overlooked, every exit would be imported as an entry. So a c
 list is refused unless every word of a decisive column is understood.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 

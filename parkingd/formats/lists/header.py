@@ -8,8 +8,6 @@ Invariant: no flag turns a header into a row, or a row with a car into a header.
 other columns would be lost, and with them the blocks and the exits.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 from enum import Enum, auto

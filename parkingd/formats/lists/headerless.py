@@ -1,7 +1,5 @@
 """Decides whether a list of cars without a known header has the columns plate, gate and time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from parkingd.errors import UsageError

@@ -4,8 +4,6 @@ The keys of each object are its column names. A key in a nested object is a colu
 ``vehicle.plate``. A nested array is one cell, such as ``[van, blocked]``.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from itertools import chain, count
@@ -98,7 +96,7 @@ def objects_of(source: TextSource) -> ObjectLines | ObjectArray:
     first = next((text for text in texts if text and not is_comment(text)), "")
     try:
         found: object = json.loads(first)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         found = None
     if isinstance(found, dict) and _array_in(found) is None:
         return ObjectLines(source)
@@ -127,7 +125,7 @@ def _values(texts: Sequence[str | None]) -> Sequence[object]:
     lines = cast("Sequence[str]", texts)
     try:
         values, ends = zip(*map(_DECODER.raw_decode, lines), strict=True)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return ()
     return values if sum(ends) == sum(map(len, lines)) else ()
 

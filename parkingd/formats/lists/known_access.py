@@ -4,8 +4,6 @@ Any column may deny a plate, and one denial outweighs the rest of the row. ``--w
 question about the columns in which that word is unclear, and does not reverse it in the others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final, NamedTuple
 

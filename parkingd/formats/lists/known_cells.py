@@ -4,8 +4,6 @@ A key has no separators, so two plates in a cell would silently become one that 
 is split only where that is certain. If it may have one plate or several, its row is reported.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from functools import lru_cache

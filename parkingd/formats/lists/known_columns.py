@@ -3,8 +3,6 @@
 The user's choices come first. `known_questions` examines what is left unclear.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Compares the rows that a list of known plates has for one plate with each other."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.core.cars.tickets import replaces

@@ -7,8 +7,6 @@ means the end of that day.
 Invariant: if the file may deny a plate in a way that is not understood, it is refused as a whole.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Generator, Iterator, Sequence

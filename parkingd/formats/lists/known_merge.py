@@ -5,8 +5,6 @@ it names the booking's group, and such a booking keeps the time that the row doe
 blocks, see `core.cars.blocks`.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Sequence
 from functools import cache, partial

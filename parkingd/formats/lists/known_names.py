@@ -1,7 +1,5 @@
 """The column names of a list of known plates, in the languages of `column_names`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from functools import lru_cache

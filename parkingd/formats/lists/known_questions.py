@@ -3,8 +3,6 @@
 Invariant: a proposal names every reading that the values allow, and contradicts no given flag.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final

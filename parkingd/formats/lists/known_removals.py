@@ -4,8 +4,6 @@ Invariant: a removal comes after all rows, unless the list would not take a row 
 import that fails halfway leaves each holder with the old plate or the new one.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

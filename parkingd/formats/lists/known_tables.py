@@ -3,8 +3,6 @@
 Invariant: every row with a value is a record of a table, an invalid row, or a remark.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import islice

@@ -4,8 +4,6 @@ Many reports merge columns only for their layout, so a value is repeated only wh
 would lose something: a name over several columns of values, or a limit of a ticket.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from itertools import zip_longest
 from typing import Final

@@ -4,8 +4,6 @@ The fraction of empty cells proves nothing: at a hotel most guests may come by t
 evidence is the group that the file would replace.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

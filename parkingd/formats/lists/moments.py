@@ -5,8 +5,6 @@ meaning. ``01/08/2026`` has two: the other dates of the list decide (`DateOrders
 not, the user must. A time without a zone is local time of this machine.
 """
 
-from __future__ import annotations
-
 import re
 from datetime import UTC, datetime, time, timedelta, timezone
 from typing import Final
@@ -203,7 +201,7 @@ def _moment(text: str, order: str | None) -> datetime | str:
         return BEFORE_1970
     try:
         return _parse(" ".join(text.lower().split()), order)
-    except (ValueError, OverflowError):
+    except ValueError, OverflowError:
         return _NOT_A_TIME
 
 

@@ -1,7 +1,5 @@
 """Detects the file format of a list."""
 
-from __future__ import annotations
-
 from typing import IO, Final
 
 from parkingd.errors import UsageError

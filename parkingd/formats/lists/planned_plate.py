@@ -1,7 +1,5 @@
 """What an import does to one plate."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

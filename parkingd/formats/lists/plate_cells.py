@@ -1,7 +1,5 @@
 """Reads the plate in a cell, and detects damage by spreadsheets and other programs."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import Final, NamedTuple

@@ -4,18 +4,14 @@ A list is read in blocks of some hundred rows, which are stored by column. Whate
 cell of a column then needs no Python code for each row.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import chain, compress, islice, zip_longest
 from operator import itemgetter
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple
 
 BLOCK_ROWS: Final = 500
 ITEMS_SHOWN_MAX: Final = 10
-
-ItemT = TypeVar("ItemT")
 
 
 class Record(NamedTuple):
@@ -74,7 +70,7 @@ class Table(NamedTuple):
         return [Record(line, names, cells[:width]) for line, width, cells in rows]
 
 
-Block: TypeAlias = Sequence[Table | BadRow]
+type Block = Sequence[Table | BadRow]
 """Consecutive rows of a list, with one table for each set of column names."""
 
 
@@ -125,7 +121,7 @@ def records_of(block: Block) -> list[Record | BadRow]:
     return sorted(records, key=itemgetter(0))
 
 
-def in_blocks(rows: Iterable[ItemT]) -> Iterator[list[ItemT]]:
+def in_blocks[ItemT](rows: Iterable[ItemT]) -> Iterator[list[ItemT]]:
     """These rows, `BLOCK_ROWS` at a time."""
     rows = iter(rows)
     while block := list(islice(rows, BLOCK_ROWS)):

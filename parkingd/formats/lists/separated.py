@@ -4,8 +4,6 @@ A header names the columns, in any order; lines above it are a title. Without a 
 are plate, gate and perhaps a time. A field in quotes may go on over several lines.
 """
 
-from __future__ import annotations
-
 import csv
 from collections import deque
 from collections.abc import Iterable, Iterator, Sequence

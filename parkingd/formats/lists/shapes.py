@@ -5,8 +5,6 @@ plates or times have a few shapes. So a pattern that does not tell one letter or
 needs to be tried only on the shapes, and not on every cell.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Opens the file of a list, or standard input, so that it can be read twice."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """One column of a list of known plates, and what its values look like."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -6,8 +6,6 @@ have a meaning, if there is exactly one. Failing that, only the letters Ä, Ö a
 which have the same bytes in the code pages of all countries that use them on plates.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 import re

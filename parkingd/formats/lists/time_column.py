@@ -1,7 +1,5 @@
 """Parses a column of times quickly. Each hour is parsed once, and minutes and seconds are added."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from typing import Final

@@ -4,8 +4,6 @@ The first visible sheet that names its columns is read. A child process with res
 (`sheets.reader`) converts the file to a temporary one, from which the rows are streamed.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

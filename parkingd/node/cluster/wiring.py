@@ -1,7 +1,5 @@
 """Creates the parts of the cluster in dependency order, and connects them."""
 
-from __future__ import annotations
-
 from parkingd.core.time.ids import Now
 from parkingd.node.cluster.mediator import Mediator
 from parkingd.node.cluster.parts import Parts

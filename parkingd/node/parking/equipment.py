@@ -1,7 +1,5 @@
 """Groups the parts for cameras, barriers, other devices and machines."""
 
-from __future__ import annotations
-
 from parkingd.carpark.device_status.alarm_registers import AlarmRegisters
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings
 from parkingd.carpark.device_status.contacts import DeviceContacts

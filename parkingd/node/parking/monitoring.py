@@ -1,7 +1,5 @@
 """Groups the parts that show the lot to people: status, office, signs and notifications."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.carpark.admission.fair_shares import FairShares

@@ -1,7 +1,5 @@
 """Groups the parts that record cars, and those that repair the record afterwards."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.carpark.operator.erasure import SpellingErasure

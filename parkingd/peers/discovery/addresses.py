@@ -12,8 +12,6 @@ without a DHCP server have nothing else.
 Invariant: there is always an address; a machine without a network has its loopback address.
 """
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import ipaddress
@@ -141,7 +139,7 @@ def with_zone_name(host: str) -> str:
         return host
     try:
         return f"{address}%{socket.if_indextoname(int(zone))}"
-    except (OSError, OverflowError):
+    except OSError, OverflowError:
         return host  # The interface is gone.
 
 

@@ -4,8 +4,6 @@ The instance name contains the incarnation, so it is new at every start and the 
 probe for name conflicts (RFC 6763 sections 4.1 and 6).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 
@@ -66,7 +64,7 @@ class Announcement:
                 pub_port=_integer_untrusted(text["pub_port"], 10, 65_535),
                 fingerprint=text["cookie"],
             )
-        except (ValueError, KeyError):
+        except ValueError, KeyError:
             return None
         if not (
             valid_name(announcement.cluster)

@@ -13,8 +13,6 @@ round retries. Only an address that was proposed is withdrawn.
 Source: docs/internals/membership.md#discovery.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json
@@ -71,7 +69,7 @@ class AddressFile:
         """Parse an address file. Return None if it is invalid."""
         try:
             fields: object = json.loads(data)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             return None
         match fields:
             case {

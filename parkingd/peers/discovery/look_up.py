@@ -4,18 +4,13 @@ A lookup may hang far longer than a shutdown may take. So the thread is a daemon
 result that arrives after the loop has closed is dropped.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Callable
 from functools import partial
-from typing import TypeVar
-
-T = TypeVar("T")
 
 
-def look_up_in_thread(query: Callable[[], T], name: str) -> asyncio.Future[T]:
+def look_up_in_thread[T](query: Callable[[], T], name: str) -> asyncio.Future[T]:
     """Return a future for the result of ``query``, or for the OSError or UnicodeError that it
     raises. ``name`` is the name of the thread."""
     loop = asyncio.get_running_loop()

@@ -16,8 +16,6 @@ the source reports a `LookUp` with the reason, and retries.
 This is the only module that imports zeroconf; it is imported only when mDNS is on.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

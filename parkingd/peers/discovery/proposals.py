@@ -1,7 +1,5 @@
 """The union of the candidates of all sources. An address is gone when no source proposes it."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.wire.messages import Address
 

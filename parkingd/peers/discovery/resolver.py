@@ -21,8 +21,6 @@ This is the only module that imports dnspython; it is imported only when SRV rec
 Source: RFC 2782 (SRV); RFC 1035 section 4.2 (UDP and TCP).
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import io
@@ -30,7 +28,7 @@ import random
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 import dns.asyncresolver
 import dns.exception
@@ -101,7 +99,7 @@ class Answer:
     """The name servers that were queried."""
 
 
-_Found: TypeAlias = tuple[str, ...] | DnsFailure
+type _Found = tuple[str, ...] | DnsFailure
 
 
 def look_up(
@@ -163,8 +161,9 @@ def _without_invalid_servers(resolv_conf: Path) -> io.StringIO:
     for line in resolv_conf.read_text(encoding="utf-8").splitlines():
         match line.split():
             case ["nameserver", server, *_] if not dns.inet.is_address(server):
-                continue
-        kept.append(line)
+                pass
+            case _:
+                kept.append(line)
     return io.StringIO("\n".join(kept))
 
 

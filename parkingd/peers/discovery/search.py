@@ -1,7 +1,5 @@
 """Runs all discovery sources of one daemon and merges their results."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from typing import Final, Protocol

@@ -14,8 +14,6 @@ query succeeds.
 Source: RFC 2782.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -11,8 +11,6 @@ does not make them flap. An unresolvable name raises no exception: it is reporte
 Source: docs/internals/membership.md#discovery.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket

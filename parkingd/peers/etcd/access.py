@@ -1,7 +1,5 @@
 """The endpoints and credentials of etcd, for the admission mode `strong`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

@@ -14,8 +14,6 @@ Invariant: both branches of every transaction contain a range or a put that need
 partitioned member would answer a transaction that only compares.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """The TLS context and the password for etcd, read from their files."""
 
-from __future__ import annotations
-
 import ssl
 from pathlib import Path
 

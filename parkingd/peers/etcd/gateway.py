@@ -4,8 +4,6 @@ Every failure is an `OSError`, and leaves it unknown whether the request took ef
 that is slow or down delays no request: see `system.host_names`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import ssl
@@ -109,7 +107,7 @@ def _object(status: int, data: bytes) -> dict[str, Any]:
     may explain the error: for example, that etcd requires https."""
     try:
         response: object = json.loads(data)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         response = None
     if isinstance(response, dict):
         return response

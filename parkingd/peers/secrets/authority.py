@@ -8,8 +8,6 @@ that address moves to another node.
 Name constraints (RFC 5280, 4.2.1.10) limit the authority to private addresses.
 """
 
-from __future__ import annotations
-
 import hmac
 from datetime import UTC, datetime
 from ipaddress import ip_address, ip_network

@@ -1,13 +1,14 @@
 """TLS certificates from PEM files: when they expire, and a server context that can be renewed."""
 
-from __future__ import annotations
-
 import re
 import ssl
 import warnings
 from base64 import b64decode
 from pathlib import Path
 from typing import Final
+
+# It is slow to load. A node that has a certificate makes its first call during the start.
+lazy from cryptography import x509
 
 from parkingd.errors import ConfigError
 
@@ -52,15 +53,12 @@ def expiry_s(path: Path, *, is_bundle: bool = False) -> int | None:
     """The Unix time at which the certificates of this file stop working; None if it has none that
     can be read. A chain expires with its first certificate to expire. A bundle of authorities
     expires with its last one, because it may keep an old authority beside its successor."""
-    # It is slow to load. A node that has a certificate makes its first call during the start.
-    from cryptography import x509  # noqa: PLC0415
-
     try:
         encoded = [_without_trust(b64decode(text)) for text in _PEM.findall(path.read_bytes())]
         with warnings.catch_warnings(action="ignore"):  # Some public authorities have the serial 0.
             ends = [x509.load_der_x509_certificate(der).not_valid_after_utc for der in encoded]
         return int((max(ends) if is_bundle else min(ends)).timestamp())
-    except (OSError, ValueError, x509.InvalidVersion):
+    except OSError, ValueError, x509.InvalidVersion:
         return None
 
 

@@ -4,8 +4,6 @@ A file that cannot be used never replaces credentials that work: the daemon keep
 until the file is corrected.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging
@@ -13,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.errors import ConfigError
 from parkingd.peers.secrets.certificates import expiry_s
@@ -33,7 +31,7 @@ KINDS: Final = (
     WarningKind.CERTIFICATE_EXPIRED,
 )
 
-Versions: TypeAlias = list[tuple[int, ...] | None]
+type Versions = list[tuple[int, ...] | None]
 
 _log = logging.getLogger("parkingd")
 

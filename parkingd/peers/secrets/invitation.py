@@ -5,8 +5,6 @@ eight hex digits of SHA-256, detects a truncated copy. The token contains the co
 so `until_s` is advisory: anyone who has read the token has the cookie.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import re
@@ -137,7 +135,7 @@ def _checksum(content: bytes) -> bytes:
 def _parsed(content: bytes) -> Invitation | None:
     try:
         body: object = json.loads(content)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     match body:
         case {

@@ -5,8 +5,6 @@ derived at every start with scrypt (RFC 7914), which takes 0.1 s and 32 MiB, so 
 to guess the cookie from a fingerprint costs the same.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import hashlib

@@ -4,8 +4,6 @@ A secret that was given in the wrong place is recognised by its form. parkingd-c
 module, so the patterns are compiled only when a message is written.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

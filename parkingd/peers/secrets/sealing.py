@@ -5,8 +5,6 @@ unsealed for another device. A node keeps its last keys in its data directory. A
 cookie it can therefore still unseal the passwords, and seal them anew.
 """
 
-from __future__ import annotations
-
 import hmac
 import json
 import logging

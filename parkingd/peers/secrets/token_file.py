@@ -1,7 +1,5 @@
 """Parses a token file. Each line has a role, a token and perhaps a name."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.access import ROLES, Grant, digest_of, is_name, token_grant

@@ -1,7 +1,5 @@
 """Counters of the messages sent, received, refused and dropped since the start."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

@@ -5,8 +5,6 @@ accepts no other client key. The public key is effectively a secret, because onl
 cookie can compute it. Only its fingerprint may be shown.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from hashlib import blake2b
 from typing import Final

@@ -9,8 +9,6 @@ Up to `WAITING_FRAMES_MAX` frames wait for the handshake, each for at most `WAIT
 are more than `IDLE_LINKS_MAX` links, the least recently used idle links are closed.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import OrderedDict, deque
 from collections.abc import Callable

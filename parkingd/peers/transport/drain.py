@@ -9,8 +9,6 @@ One turn is limited to `MESSAGES_PER_TURN` messages and `TURN_S`, so that a floo
 not starve the other sockets or the timers.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final

@@ -1,7 +1,5 @@
 """The timer of a deliberate partition (`parkingd-ctl isolate`). It is kept in memory only."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 

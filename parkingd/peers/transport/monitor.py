@@ -18,8 +18,6 @@ FAILED_PROTOCOL and FAILED_AUTH libzmq never reconnects; after FAILED_NO_DETAIL 
 forever without backoff. So `dealers` and `subscriptions` control the retries instead of libzmq.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import itertools

@@ -5,8 +5,6 @@ between the check and the bind. Two daemons that search the same range at the sa
 get different pairs.
 """
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterable
 from dataclasses import dataclass

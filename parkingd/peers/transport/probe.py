@@ -7,8 +7,6 @@ reported as having a different cookie. The probe connects once and exchanges ZMT
 (ZeroMQ RFC 37, section 2).
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from enum import Enum, auto

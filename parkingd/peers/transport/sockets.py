@@ -20,11 +20,9 @@ Invariants and their reasons:
 All of this was measured with libzmq 4.3.5.
 """
 
-from __future__ import annotations
-
 import functools
 import ipaddress
-from typing import Final, TypeAlias
+from typing import Final
 
 import zmq
 
@@ -32,8 +30,8 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire.messages import Address
 
-Socket: TypeAlias = "zmq.Socket[bytes]"
-Context: TypeAlias = "zmq.Context[Socket]"
+type Socket = "zmq.Socket[bytes]"
+type Context = "zmq.Context[Socket]"
 
 FRAME_BYTES_SLACK: Final = 1024
 """The margin that is added to libzmq's limit on the size of a frame. CURVE adds 33 bytes to a

@@ -8,8 +8,6 @@ a second.
 The PUB port is the one after the ROUTER's, so events are reported under the ROUTER's address.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from collections.abc import Callable

@@ -18,8 +18,6 @@ An exception in a callback is a bug. It reaches the loop's exception handler, wh
 program, because the socket may never be read again.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final

@@ -8,8 +8,6 @@ frames that every release answers without changing its state:
    its id in this conflict, because the probe names the later incarnation.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from typing import Final

@@ -6,8 +6,6 @@ bind. It is queried once per connection, so a key cannot be revoked for an open 
 why changing the cookie requires a restart. Source: ZeroMQ RFC 27 (ZAP).
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

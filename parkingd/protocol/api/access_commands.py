@@ -4,10 +4,7 @@ The daemon completes these commands with what the node cannot know: random secre
 tokens of its file.
 """
 
-from __future__ import annotations
-
 from dataclasses import field
-from typing import TypeAlias
 
 from parkingd.core.lot.access import Grant
 from parkingd.protocol.values.frozen import frozen
@@ -106,8 +103,8 @@ class ConfirmAccess(Attributed):
     """Accept the tokens and accounts of a restored backup."""
 
 
-AccessRead: TypeAlias = ReadTokens | ReadUsers
-AccessChange: TypeAlias = (
+AccessRead = ReadTokens | ReadUsers
+AccessChange = (
     AddToken
     | AdoptTokens
     | RemoveToken
@@ -118,4 +115,4 @@ AccessChange: TypeAlias = (
     | ConfirmAccess
 )
 """The commands that change tokens and accounts. `AccessChanges.perform` performs them."""
-AccessCommand: TypeAlias = AccessChange | AccessRead
+AccessCommand = AccessChange | AccessRead

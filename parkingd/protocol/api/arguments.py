@@ -4,11 +4,9 @@
 verb and the argument in that error. The HTTP API derives its schemas from the same bounds.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
-from typing import Final, Literal, NamedTuple, TypeAlias
+from typing import Final, Literal, NamedTuple
 
 from parkingd.core.events.terms import HOLDER_LENGTH_MAX, PERMIT_LENGTH_MAX, parse_days, parse_hours
 from parkingd.core.lot import access
@@ -95,7 +93,7 @@ class Text(NamedTuple):
     """An example for the schema, if the text has a syntax."""
 
 
-Form: TypeAlias = Literal[
+type Form = Literal[
     "time", "dot", "fence", "types", "cars", "plates", "conditions", "flag", "passage", "cursor"
 ]
 
@@ -108,7 +106,7 @@ class Encoded(NamedTuple):
     check: Callable[[object, str], object]
 
 
-ValueType: TypeAlias = Number | Choice | Text | Encoded
+type ValueType = Number | Choice | Text | Encoded
 
 
 class Argument(NamedTuple):

@@ -7,8 +7,6 @@ Invariants: `parse_command` returns or raises UsageError, nothing else; its resu
 bound in `limits`. Plates are only bounded here: the node decides whether a plate is valid.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

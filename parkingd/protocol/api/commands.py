@@ -8,13 +8,11 @@ Plates arrive as they were typed; the node normalises them. Everything else has 
 type and range by `parse_command`, the only way from an untrusted map to a command.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from hashlib import blake2b
-from typing import Final, NamedTuple, Protocol, TypeAlias, cast
+from typing import Final, NamedTuple, Protocol, cast
 
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot import registers
@@ -675,11 +673,11 @@ class ReadCounts(NamedTuple):
 
 # --- the part that performs each command ---------------------------------------------------------
 
-CarChange: TypeAlias = Track | RecordExit | LetIn | Correct | CorrectToExit | Remove | ImportRows
+CarChange = Track | RecordExit | LetIn | Correct | CorrectToExit | Remove | ImportRows
 """The commands that change which cars are inside. Performed by `Recording.perform`."""
-Reading: TypeAlias = Track | RecordExit | BackOut
+Reading = Track | RecordExit | BackOut
 """What a gate reports about a car. Performed by `PassageRecording.perform`."""
-SetLot: TypeAlias = (
+SetLot = (
     SetSpaces
     | SetGroupSpaces
     | SetLimit
@@ -695,11 +693,11 @@ SetLot: TypeAlias = (
     | DismissDriver
 )
 """The commands that change a setting, or act on a gate. Performed by `LotSettings.perform`."""
-AtGate: TypeAlias = LetIn | PulseGate | DismissDriver
+AtGate = LetIn | PulseGate | DismissDriver
 """What an attendant can do about a waiting car."""
-ListChange: TypeAlias = ListPlate | ListPlates | MoveTicket | UnlistPlate | UnlistExpired
+ListChange = ListPlate | ListPlates | MoveTicket | UnlistPlate | UnlistExpired
 """The commands that change the list of known plates. Performed by `KnownPlates.perform`."""
-Write: TypeAlias = (
+Write = (
     CarChange
     | BackOut
     | SetLot
@@ -712,13 +710,11 @@ Write: TypeAlias = (
     | AccessChange
 )
 """The commands that mint events."""
-Report: TypeAlias = ExportDevices | ReadLot | Where | ReadGates | ReadVehicles | ReadLog
+Report = ExportDevices | ReadLot | Where | ReadGates | ReadVehicles | ReadLog
 """The reads that `StatusQueries.answer` answers."""
-Read: TypeAlias = (
-    Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList | ReadDigest | AccessRead
-)
+Read = Report | ReadConflicts | ReadUnmatched | ReadSettings | ReadList | ReadDigest | AccessRead
 """The commands that read the record."""
-Command: TypeAlias = (
+Command = (
     Write
     | Read
     | AskToEnter
@@ -735,7 +731,7 @@ Command: TypeAlias = (
     | Leave
 )
 """What `Node.submit` takes."""
-Direct: TypeAlias = (
+Direct = (
     Backup
     | Invite
     | Isolate
@@ -769,7 +765,7 @@ INVITATION_S_MAX: Final = 30 * 86_400
 ISOLATION_S_MAX: Final = 600
 """The longest time for which `isolate` cuts a node off, so that a forgotten trial ends soon."""
 
-Fields: TypeAlias = dict[str, object]
+type Fields = dict[str, object]
 """Checked arguments, by the name of their field."""
 
 

@@ -1,12 +1,9 @@
 """The codes for denying a car. `parkingd-ctl` imports this module, so it must load quickly."""
 
-from __future__ import annotations
-
 from enum import StrEnum
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-if TYPE_CHECKING:
-    from parkingd.core.lot.groups import KeptSpaces
+lazy from parkingd.core.lot.groups import KeptSpaces
 
 
 class Denial(StrEnum):

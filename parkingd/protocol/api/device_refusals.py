@@ -1,8 +1,6 @@
 """Why a node refuses the message of a device, and why a barrier does not confirm a command. A
 code keeps its meaning."""
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import Final
 

@@ -5,8 +5,6 @@ itself; and the results of procedures. No code creates instances of these classe
 `outcomes` they are the source of the OpenAPI document and of the classes of the Python client.
 """
 
-from __future__ import annotations
-
 from dataclasses import field
 from typing import Annotated, Final
 

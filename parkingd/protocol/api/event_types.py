@@ -1,7 +1,5 @@
 """The types of the event stream, in the order in which `docs/reference/events.md` explains them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 ENTRIES: Final = {"admitted": 1, "entered": 1, "entry_withdrawn": -1}

@@ -1,11 +1,9 @@
 """Facts: the inputs that storage, discovery, the transport and etcd report to the node."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import field
 from enum import Enum, auto
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.protocol.api.device_refusals import BarrierFault, Cause
@@ -117,7 +115,7 @@ class LookUp:
     """The query has since succeeded or been dropped, so the lookup is no longer listed."""
 
 
-Finding: TypeAlias = Candidate | LookUp
+type Finding = Candidate | LookUp
 """What a discovery source reports."""
 
 
@@ -337,7 +335,7 @@ class Notified(NamedTuple):
     """The URL has several addresses, and the error concerns only some of them."""
 
 
-ClusterFact: TypeAlias = (
+ClusterFact = (
     Persisted
     | StorageFailed
     | StorageRecovered
@@ -355,7 +353,7 @@ ClusterFact: TypeAlias = (
 )
 """The facts that the cluster handles."""
 
-ParkingFact: TypeAlias = (
+type ParkingFact = (
     PastDone
     | MachineWarnings
     | MachineNotice
@@ -373,4 +371,4 @@ ParkingFact: TypeAlias = (
 )
 """The facts that the car park handles."""
 
-Fact: TypeAlias = ClusterFact | ParkingFact
+type Fact = ClusterFact | ParkingFact

@@ -5,11 +5,9 @@ list, a dataclass or a named tuple an object, bytes hex digits, and a fencing to
 ``[epoch, score, owner]``. `parkingd.formats.documents.documents` applies these rules.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import Enum, auto
-from typing import Annotated, NamedTuple, TypeAlias, TypeVar
+from typing import Annotated, NamedTuple, TypeVar
 
 from parkingd.core.json_keys import Key
 from parkingd.core.remarks import Coded
@@ -52,13 +50,10 @@ def remarks_of(texts: Iterable[str]) -> tuple[Remark, ...]:
     return tuple(filter(None, map(remark_of, texts)))
 
 
-_T = TypeVar("_T")
-
-Omitted: TypeAlias = Annotated[_T | None, Key("", omit_empty=True)]
-Reason: TypeAlias = Annotated[str, Key(""), Key("remark", omit_empty=True, view=remark_of)]
-Warnings: TypeAlias = Annotated[
-    tuple[str, ...], Key(""), Key("remarks", omit_empty=True, view=remarks_of)
-]
-WallMs: TypeAlias = Annotated[int, Form.TIME]
-HexReplica: TypeAlias = Annotated[ReplicaId, Form.REPLICA]
-HexDot: TypeAlias = Annotated[Dot, Form.DOT]
+_T = TypeVar("_T")  # `documents` reads the annotations, which a `type` statement would hide.
+Omitted = Annotated[_T | None, Key("", omit_empty=True)]
+Reason = Annotated[str, Key(""), Key("remark", omit_empty=True, view=remark_of)]
+Warnings = Annotated[tuple[str, ...], Key(""), Key("remarks", omit_empty=True, view=remarks_of)]
+WallMs = Annotated[int, Form.TIME]
+HexReplica = Annotated[ReplicaId, Form.REPLICA]
+HexDot = Annotated[Dot, Form.DOT]

@@ -1,7 +1,5 @@
 """Arguments that are lists of records: imported cars, known plates, conditions to wait for."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 

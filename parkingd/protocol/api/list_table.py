@@ -1,7 +1,5 @@
 """The table that shows how a file of known plates was read."""
 
-from __future__ import annotations
-
 from parkingd.protocol.values.frozen import frozen
 
 

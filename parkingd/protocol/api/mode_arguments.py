@@ -1,7 +1,5 @@
 """The arguments that give a mode an end or weekly hours, and the holidays."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.terms import Terms, parse_hours

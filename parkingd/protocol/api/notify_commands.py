@@ -1,7 +1,5 @@
 """The commands about the recipients of notifications."""
 
-from __future__ import annotations
-
 from dataclasses import field
 
 from parkingd.core.lot.devices import Recipient

@@ -8,8 +8,6 @@ Between nodes the codes travel beside the sentences: the sender adds `codes_of`,
 restores them with `with_code`. `previous_release` depends on the words.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,8 +1,6 @@
 """The warnings that say how a reading relates to earlier ones. An `admitted` without one of them is
 the first admission of its car. `parkingd-ctl` imports this module, so it must load quickly."""
 
-from __future__ import annotations
-
 from typing import Final
 
 WARNING_READ_AGAIN: Final = "read_again"

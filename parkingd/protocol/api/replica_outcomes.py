@@ -1,9 +1,7 @@
 """The answer of `replicas`. The rules of `outcomes` apply."""
 
-from __future__ import annotations
-
 from enum import StrEnum
-from typing import Annotated, Final, TypeAlias
+from typing import Annotated, Final
 
 from parkingd.protocol.api.json_forms import Form, HexReplica
 from parkingd.protocol.values.frozen import frozen
@@ -14,7 +12,7 @@ OLD_IDS: Final = "(old)"
 TOMBSTONES_COUNTED_MAX: Final = 1_000
 """The tombstones that wait for a member are counted up to this number, which takes about 1 ms."""
 
-Counts: TypeAlias = Annotated[tuple[tuple[str, int], ...], Form.OBJECT]
+Counts = Annotated[tuple[tuple[str, int], ...], Form.OBJECT]
 
 
 class ReplicaState(StrEnum):

@@ -1,7 +1,5 @@
 """The settings of one node. Many say what would happen if their value were halved or doubled."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

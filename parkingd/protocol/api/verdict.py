@@ -3,8 +3,6 @@
 The node computes it, and `status`, `top` and the status page show it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final
 

@@ -11,8 +11,6 @@ time that has passed since. The first case that applies decides:
 - Otherwise the node uses its own wall clock.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.core.lot.timetables import SiteTime

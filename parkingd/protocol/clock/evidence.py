@@ -8,8 +8,6 @@ The result is saved under the boot id, so a restart of the daemon does not chang
 itself forgets: it has no record of a step, and a time service that stops removes its state.
 """
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 

@@ -9,8 +9,6 @@ A new disk has no earlier time to compare with. It is on *probation* until its t
 for a day of uptime. During probation, expiry treats the lot as newly founded.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Final
 

@@ -4,8 +4,6 @@ A clock is represented by its *offset*: its reading minus the monotonic clock of
 compares the clocks. Two offsets *agree* if they differ by no more than a few seconds.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from typing import Final, NamedTuple

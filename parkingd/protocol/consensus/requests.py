@@ -1,17 +1,15 @@
 """A request that waits for the etcd quorum, and a round's tentative decision about it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Listing, Removal, Setting
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import Command
 from parkingd.protocol.api.outcomes import Failure
 
-Action: TypeAlias = Callable[[], None]
+type Action = Callable[[], None]
 
 
 @dataclass(slots=True, eq=False)

@@ -5,8 +5,6 @@ a range, so the cost is per message and not per event, and a healthy cluster nee
 origin. Nothing is stored or replicated: each node has its own paths, and a restart forgets them.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from dataclasses import dataclass
 from enum import StrEnum

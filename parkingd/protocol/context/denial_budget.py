@@ -8,8 +8,6 @@ A flood that lasts, as from a camera that repeats a plate, also stops causing a 
 denial on this node: their journal lines are written together with the next shared denial.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Final
 

@@ -13,10 +13,8 @@ A late `track`, `exit` or `back_out` reports a fact. It is recorded as of its ar
 client may have got another response elsewhere, or a person may have decided otherwise since.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.commands import (
@@ -38,7 +36,7 @@ longer."""
 UNTIMED_MAX: Final = 4_096
 """When this many requests without a deadline are tracked, the expired ones are dropped."""
 
-IsLate: TypeAlias = Callable[[int, Command, int], bool]
+type IsLate = Callable[[int, Command, int], bool]
 """Whether the pending request with this handle, command and deadline is late."""
 
 

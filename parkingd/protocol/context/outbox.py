@@ -1,7 +1,5 @@
 """Pending effects, and the replies that wait for a commit."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import replace

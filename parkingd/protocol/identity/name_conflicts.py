@@ -14,8 +14,6 @@ gates. It retries for a while, because the holder may be dead, and then exits: s
 they would not receive its claims.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

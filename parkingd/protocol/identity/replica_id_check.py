@@ -31,8 +31,6 @@ If a reply names a replica that this disk did not know, it confirms the id only 
 and has all events of the id.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.time.causal import CausalContext

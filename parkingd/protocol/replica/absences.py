@@ -9,8 +9,6 @@ in two cases:
 Nearly all tombstones belong to later, complete visits, and are not pinned.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 
@@ -25,7 +23,7 @@ def absences(saved_values: Mapping[str, bytes]) -> dict[str, int]:
     """Name -> the wall time at which this node first missed the member; empty if unreadable."""
     try:
         return {str(name): int(ms) for name, ms in json.loads(saved_values[META_ABSENCES] or "[]")}
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return {}
 
 

@@ -1,7 +1,5 @@
 """Keeps the causal context small enough to fit a message, and to be read back from disk."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from parkingd.core.time.causal import CausalContext

@@ -13,8 +13,6 @@ own memory mapping, which is released with the block. On the heap, the blocks of
 100,000 events left 6 MB of fragmentation behind.
 """
 
-from __future__ import annotations
-
 import struct
 from array import array
 from collections.abc import Iterator, Sequence

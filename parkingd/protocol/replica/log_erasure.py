@@ -8,8 +8,6 @@ that are erased during a scan share the next one.
 While a local erasure is not durable, peers get the events unchanged: see `EventLog.originals`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.erased import erased_event

@@ -6,8 +6,6 @@ records the event again with the right time. But if the stay has ended by then, 
 would not bring back an id that had expired.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """The saved corrections of the estimate, with which a starting node serves its gates at once."""
 
-from __future__ import annotations
-
 import struct
 from typing import Final
 

@@ -4,8 +4,6 @@ This module packs and loads the causal context and the highest hybrid time that 
 lot metadata, and the seqs up to which the log was trimmed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator
 from itertools import islice
@@ -161,7 +159,7 @@ def unpack_intended(packed: bytes) -> dict[Dot, int]:
     """Decode the times by dot that `pack_intended` wrote. An unreadable value counts as empty."""
     try:
         return {(int(origin), int(seq)): int(ms) for origin, seq, ms in json.loads(packed)}
-    except (ValueError, TypeError):
+    except ValueError, TypeError:
         return {}
 
 

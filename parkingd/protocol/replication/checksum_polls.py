@@ -1,10 +1,7 @@
 """Collects the members' state checksums, for `digest` and for repair by majority vote."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TypeAlias, TypeVar
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcomes import Digest, DigestGroup
@@ -12,9 +9,7 @@ from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import LEFT, MemberState
 from parkingd.protocol.wire.messages import RootAnswer, RootQuery, Sender
 
-Checksum = TypeVar("Checksum", bytes, int)
-
-Conclusion: TypeAlias = Callable[[list[str], bool], None]
+type Conclusion = Callable[[list[str], bool], None]
 """Gets the names of the nodes that have won a vote, and whether the vote was tied."""
 
 
@@ -131,7 +126,9 @@ class ChecksumPolls:
             return  # A member that did not vote may decide the next poll.
         conclude(winners, is_tie)
 
-    def _count(self, checksums: dict[str, Checksum]) -> tuple[list[str], bool]:
+    def _count[Checksum: (bytes, int)](
+        self, checksums: dict[str, Checksum]
+    ) -> tuple[list[str], bool]:
         """The nodes that have the winning checksum, and whether the vote was tied."""
         votes: dict[Checksum, list[str]] = {}
         for name, checksum in checksums.items():

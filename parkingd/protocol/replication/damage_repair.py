@@ -11,8 +11,6 @@ its own, and then repairs the other nodes. In the mode `strong`, the log in etcd
 `replica.log_replay`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.agreed_log import AGREED_NAME

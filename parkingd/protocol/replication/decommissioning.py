@@ -6,8 +6,6 @@ writes one register for each replica id of that name. The events that the member
 the member returns, its events are accepted as usual, and its disk is waited for again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.core.events.kinds import Setting

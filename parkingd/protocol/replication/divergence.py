@@ -9,8 +9,6 @@ Snapshots are expensive, and some differences cannot be repaired. So each snapsh
 difference doubles the wait for the next one (docs/internals/replication.md#repair).
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -6,8 +6,6 @@ stops batching when a wait adds nothing, as with a client that reads each entry 
 before it records the next.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.protocol.wire.messages import Delta

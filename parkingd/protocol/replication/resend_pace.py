@@ -4,8 +4,6 @@ A node that is behind repeats its pulls and gap requests several times a second.
 full response to each would queue up faster than the link carries it, and delay all other responses.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Dot

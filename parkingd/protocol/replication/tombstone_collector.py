@@ -19,8 +19,6 @@ request is retried after a day, so the tombstone is then *thinned*: it loses its
 with them much of its size. Here too, a stay that would reappear is first removed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Final

@@ -18,8 +18,6 @@ offset. An anchor therefore has one offset for each of the next epochs as well. 
 compared by the offsets whose sums have the same start.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import accumulate, pairwise
 from typing import Final, NamedTuple

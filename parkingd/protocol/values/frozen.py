@@ -5,20 +5,16 @@ outcomes and messages of the protocol, that is the largest part of a start. Thre
 need no generated code.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field, fields
 from operator import attrgetter
-from typing import TYPE_CHECKING, TypeVar, cast, dataclass_transform
+from typing import TYPE_CHECKING, cast, dataclass_transform
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
-T = TypeVar("T")
-
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
-def frozen(cls: type[T]) -> type[T]:
+def frozen[T](cls: type[T]) -> type[T]:
     """Like ``dataclass(frozen=True, slots=True)``."""
     cls = dataclass(frozen=True, slots=True, eq=False, repr=False)(cls)
     compared = [it.name for it in fields(cast("type[DataclassInstance]", cls)) if it.compare]

@@ -1,7 +1,5 @@
 """Every limit, with its reason. Oversized input is rejected and counted, never truncated."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot import registers

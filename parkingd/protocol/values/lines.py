@@ -1,14 +1,12 @@
 """The lines of the journal as values, and what selects, moves and erases them."""
 
-from __future__ import annotations
-
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import region_of, without_region
 from parkingd.core.time.ids import ReplicaId
 
-Detail: TypeAlias = tuple[tuple[str, str | int | tuple[str, ...] | None], ...]
+type Detail = tuple[tuple[str, str | int | tuple[str, ...] | None], ...]
 """The type-specific values of an occurrence, as (name, value)."""
 
 

@@ -9,9 +9,7 @@ Time is divided into quarters of an hour, numbered since 1970. Two nodes compare
 quarter, then one for each group of its lines, and copy the groups that differ.
 """
 
-from __future__ import annotations
-
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
@@ -21,17 +19,17 @@ SUMMARIES_MAX: Final = 500
 PAGE_LINES_MAX: Final = 500
 PAGE_PARTS_MAX: Final = 100
 
-Position: TypeAlias = tuple[int, int]
+type Position = tuple[int, int]
 """A place in one node's journal: the time and the row number of a line."""
 
-Group: TypeAlias = tuple[ReplicaId, bool, int]
+type Group = tuple[ReplicaId, bool, int]
 """An origin, whether the lines are its denials or its events, and their digest (63 bits)."""
 
-Summary: TypeAlias = tuple[int, int]
+type Summary = tuple[int, int]
 """A quarter, and the digest of its lines and counts (63 bits)."""
 
 
-Anchor: TypeAlias = tuple[int, ...]
+type Anchor = tuple[int, ...]
 """The result of comparing the counts with the record: see `anchors`.
 
 The numbers are the wall time of the comparison, the offset that it found, 1 for a baseline (which
@@ -148,7 +146,7 @@ class Taken(NamedTuple):
     """The number of new lines."""
 
 
-PastKey: TypeAlias = tuple[int, ReplicaId, int]
+type PastKey = tuple[int, ReplicaId, int]
 """The time, origin and number of a shared line. Every node orders its lines by this key."""
 
 
@@ -249,7 +247,7 @@ class GroupUsages(NamedTuple):
     groups: list[GroupUsage]
 
 
-PastQuery: TypeAlias = (
+type PastQuery = (
     ListChanges
     | Compare
     | ReadPage
@@ -259,4 +257,4 @@ PastQuery: TypeAlias = (
     | ReadLatest
     | ReadGroupUsage
 )
-PastAnswer: TypeAlias = Changes | Wants | Page | Taken | PastSlice | Latest | GroupUsages
+type PastAnswer = Changes | Wants | Page | Taken | PastSlice | Latest | GroupUsages

@@ -7,8 +7,6 @@ created just before or after the removal. A caller must create such a pair witho
 between.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from hashlib import blake2b
 from typing import Final

@@ -4,8 +4,6 @@ Each gate has its own mark, because the reports of different gates come from dif
 in any order. The value is a join-semilattice: nodes merge it with the maximum for each gate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, NamedTuple
 

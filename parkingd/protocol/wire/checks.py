@@ -4,8 +4,6 @@ Every value that came out of a frame, a packed event or a packed record passes o
 functions before any other module sees it. They compare exact types: a bool is not accepted as an
 int. ``what`` names the field in the refusal."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from sys import intern

@@ -11,8 +11,6 @@ OversizeError for a message that does not fit in a frame. Arrays are checked in 
 `event_arrays` and `record_arrays`.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -5,16 +5,12 @@ same error. The loops run inside the interpreter's built-in functions, which is 
 fast as a call for each value. A start validates every stored record, so that time matters.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from itertools import chain
-from typing import TypeVar, cast
+from typing import cast
 
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES
 from parkingd.protocol.wire import checks
-
-_T = TypeVar("_T")
 
 
 def integers(column: Sequence[object], low: int, high: int, what: str) -> Sequence[int]:
@@ -63,10 +59,10 @@ def present(column: Sequence[object]) -> list[object]:
     return [it for it in column if it is not None]
 
 
-def _of_type(column: Sequence[object], kind: type[_T], what: str) -> Sequence[_T]:
+def _of_type[T](column: Sequence[object], kind: type[T], what: str) -> Sequence[T]:
     if set(map(type, column)) - {kind}:
         raise checks.malformed(what)
-    return cast("Sequence[_T]", column)
+    return cast("Sequence[T]", column)
 
 
 def _require_lengths(values: Sequence[Collection[object]], low: int, high: int, what: str) -> None:

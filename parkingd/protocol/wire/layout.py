@@ -9,13 +9,11 @@ Readers and writers receive the origin of the event, because a dot of that origi
 the origin 0. For a message the origin is 0, and dots are written in full.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from inspect import signature
 from itertools import chain
 from types import NoneType
-from typing import Final, Generic, NamedTuple, TypeAlias, TypeVar, cast
+from typing import Final, NamedTuple, cast
 
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.time.causal import Span
@@ -24,9 +22,8 @@ from parkingd.errors import WireError
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX, TEXT_LENGTH_MAX
 from parkingd.protocol.wire import checks
 
-Fields: TypeAlias = tuple[object, ...]
-_Conversion: TypeAlias = Callable[[object, ReplicaId], object]
-T = TypeVar("T")
+type Fields = tuple[object, ...]
+type _Conversion = Callable[[object, ReplicaId], object]
 
 
 class FieldType(NamedTuple):
@@ -38,7 +35,7 @@ class FieldType(NamedTuple):
     """None: the value is its own wire form."""
 
 
-class Layout(NamedTuple, Generic[T]):
+class Layout[T](NamedTuple):
     """The conversion of one class to and from its array."""
 
     cls: type[T]
@@ -49,7 +46,7 @@ class Layout(NamedTuple, Generic[T]):
     """Raises WireError, which names the invalid field."""
 
 
-def layout(cls: type[T], required: int, /, **types: FieldType) -> Layout[T]:
+def layout[T](cls: type[T], required: int, /, **types: FieldType) -> Layout[T]:
     """The layout of a class, from the type of each of its fields, in their order."""
     parameters = signature(cls).parameters
     assert list(parameters) == list(types), f"the layout of {cls.__name__} has other fields"
@@ -87,7 +84,9 @@ def layout(cls: type[T], required: int, /, **types: FieldType) -> Layout[T]:
     return Layout(cls, required, pack, unpack)
 
 
-def checked(read: Callable[[object], T], write: Callable[[T], object] | None = None) -> FieldType:
+def checked[T](
+    read: Callable[[object], T], write: Callable[[T], object] | None = None
+) -> FieldType:
     """A field with its own reader, and with its own writer if its wire form differs."""
     return FieldType(
         lambda item, _: read(item),
@@ -95,7 +94,7 @@ def checked(read: Callable[[object], T], write: Callable[[T], object] | None = N
     )
 
 
-def nested(inner: Layout[T]) -> FieldType:
+def nested[T](inner: Layout[T]) -> FieldType:
     """A field that is an array with a layout of its own."""
     return FieldType(
         lambda item, origin: inner.unpack(checks.fields(item, inner.required, "array"), origin),
@@ -137,7 +136,7 @@ def optional(inner: FieldType) -> FieldType:
     return FieldType(or_none(inner.read), None if inner.write is None else or_none(inner.write))
 
 
-def array(
+def array[T](
     read: Callable[[object], T], length_max: int, write: Callable[[T], object] | None = None
 ) -> FieldType:
     """At most ``length_max`` items, each converted as by `checked`."""
@@ -147,7 +146,7 @@ def array(
     )
 
 
-def rows(inner: Layout[T], length_max: int) -> FieldType:
+def rows[T](inner: Layout[T], length_max: int) -> FieldType:
     """At most ``length_max`` arrays with a layout of their own."""
     row = nested(inner)
     return array(
@@ -155,7 +154,7 @@ def rows(inner: Layout[T], length_max: int) -> FieldType:
     )
 
 
-def table(inner: Sequence[FieldType], new: Callable[[Fields], T], length_max: int) -> FieldType:
+def table[T](inner: Sequence[FieldType], new: Callable[[Fields], T], length_max: int) -> FieldType:
     """At most ``length_max`` rows with these fields. A column of scalars is validated once for each
     distinct value, so that a long table is cheap. A scalar must be its own wire form."""
 

@@ -5,8 +5,6 @@ another message, and a new field is appended with a default. Values with a struc
 are in `part_arrays`.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS

@@ -5,8 +5,6 @@ origin. A function that validates an untrusted value raises WireError and no oth
 tuples, such as `Run` and fencing tokens, are their own wire form and need no writer.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final, cast
 

@@ -5,10 +5,8 @@ lines. So the fields of a line are only checked for their types and sizes; the s
 that makes no sense.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Final, TypeVar, cast
+from typing import Final, cast
 
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values import past as values
@@ -31,8 +29,6 @@ from parkingd.protocol.wire.layout import (
     text,
 )
 from parkingd.protocol.wire.part_arrays import ARRAY_LENGTH_MAX
-
-T = TypeVar("T")
 
 GROUPS_MAX: Final = 2_000
 """The groups in one request, over all its quarters: 40 KB."""
@@ -60,7 +56,7 @@ def _integers(*ranges: tuple[int, int], required: int = 0) -> Callable[[object],
     return read
 
 
-def _reader(inner: Layout[T]) -> Callable[[object], T]:
+def _reader[T](inner: Layout[T]) -> Callable[[object], T]:
     return lambda value: inner.unpack(checks.fields(value, inner.required, "array"), 0)
 
 

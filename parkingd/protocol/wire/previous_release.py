@@ -12,8 +12,6 @@ Version 0.8.0 differs in two ways:
   It relays reports in that form too, so a report may come back from it with a shorter text.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The kinds of a refused hello, and their conversion to and from the message `Refused`."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from parkingd.protocol.wire.messages import REFUSED_NAME_TAKEN, ContextWire, Refused

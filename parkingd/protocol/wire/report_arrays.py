@@ -3,8 +3,6 @@
 A kind number is never reused, and a new field is appended with a default.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.devices import CameraPlace

@@ -4,9 +4,7 @@
 A field that may contain a plate must be cleared by `without_texts`.
 """
 
-from __future__ import annotations
-
-from typing import Final, NamedTuple, TypeAlias, assert_never
+from typing import Final, NamedTuple, assert_never
 
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.protocol.values.sent_drivers import SentDrivers
@@ -238,7 +236,7 @@ class UnknownState(NamedTuple):
     kind: int
 
 
-State: TypeAlias = (
+State = (
     CameraState
     | EndpointState
     | OfficeAddress

@@ -3,8 +3,6 @@
 They mark the sentences that name another car's plate: see `api.other_plates`.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 JUST_READ: Final = "just_read"

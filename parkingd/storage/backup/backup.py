@@ -5,8 +5,6 @@ threads sync each step and verify the copy, so that the writer thread never wait
 disk. A backup that fails leaves no file.
 """
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import os
@@ -14,7 +12,7 @@ import sqlite3
 import threading
 from collections.abc import Callable
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.errors import StorageError
 from parkingd.storage.disk.data_dir import fsync_directory
@@ -24,8 +22,8 @@ from parkingd.storage.state.database import Database
 from parkingd.storage.state.integrity import check_copy
 from parkingd.system.pace import Pace
 
-OnBackup: TypeAlias = Callable[[StorageError | None], None]
-Serve: TypeAlias = Callable[[float], None]
+type OnBackup = Callable[[StorageError | None], None]
+type Serve = Callable[[float], None]
 """Does the other work of the writer thread, and waits at most this many seconds for some. It may
 raise StorageError to abort the backup."""
 

@@ -13,8 +13,6 @@ Invariants: only files in the index are deleted, and only after a newer backup w
 enters the index before its file exists, so a crash leaves no file that is never deleted.
 """
 
-from __future__ import annotations
-
 import calendar
 import contextlib
 import filecmp

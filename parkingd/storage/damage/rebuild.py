@@ -8,8 +8,6 @@ damaged one is set aside, so a crash at any point leaves one of the two in place
 Both functions raise sqlite3.Error and OSError.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections import defaultdict

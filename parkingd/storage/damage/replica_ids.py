@@ -6,8 +6,6 @@ and starts with the stored state. The new id is durable in ``identity`` before t
 it, so a crash in between wastes one id and never gives one id to two diverging histories.
 """
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from pathlib import Path

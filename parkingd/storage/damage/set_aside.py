@@ -8,8 +8,6 @@ restarts.
 Every function raises OSError.
 """
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Generator, Iterator

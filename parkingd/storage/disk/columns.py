@@ -1,7 +1,5 @@
 """The encoding of replica ids and of consecutive events in database columns."""
 
-from __future__ import annotations
-
 import sqlite3
 import struct
 from itertools import accumulate, pairwise

@@ -27,8 +27,6 @@ Nothing here follows a symbolic link that lies in the directory, and a new datab
 in a directory of another user: the owner could put links and files there.
 """
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import json
@@ -122,7 +120,7 @@ def stored_identity(path: Path) -> Identity | None:
     """The node to which a data directory belongs; None if that cannot be read."""
     try:
         return _parse_identity(_read_file(path / "identity"))
-    except (OSError, ConfigError):
+    except OSError, ConfigError:
         return None
 
 
@@ -151,7 +149,7 @@ def _parse_identity(content: bytes) -> Identity | None:
     replica id."""
     try:
         value: object = json.loads(content)
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         return None
     match value:
         case {"checksum": checksum, **rest} if checksum != _checksum(rest):

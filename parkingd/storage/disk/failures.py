@@ -1,7 +1,5 @@
 """Tells a damaged database from a disk that cannot be used at the moment."""
 
-from __future__ import annotations
-
 import contextlib
 import sqlite3
 from collections.abc import Iterator
@@ -44,7 +42,7 @@ def decoding(what: str) -> Iterator[None]:
     """
     try:
         yield
-    except (MemoryError, LocalError):
+    except MemoryError, LocalError:
         raise
     except Exception as error:
         if hasattr(error, "sqlite_errorcode") or type(error) is sqlite3.DatabaseError:

@@ -5,8 +5,6 @@ orphaned side files are removed. The reverse order could leave an older state un
 Every function raises OSError.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -5,8 +5,6 @@ times a second. A pause of the whole process must not count against the disk, so
 between two polls counts for at most `POLL_GAP_S_MAX`.
 """
 
-from __future__ import annotations
-
 import time
 from collections import deque
 from typing import Final

@@ -1,7 +1,5 @@
 """Writes a large file in synced steps, so that no commit on the same disk waits for all of it."""
 
-from __future__ import annotations
-
 import os
 from typing import IO
 

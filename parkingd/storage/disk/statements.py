@@ -10,15 +10,12 @@ looks up an adapter for every value that is not an int, float, str or bytearray,
 takes five times as long as the insert.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Sequence
 from functools import lru_cache
 from itertools import chain
-from typing import TypeAlias
 
-Value: TypeAlias = int | str | bytes | bytearray | None
+type Value = int | str | bytes | bytearray | None
 
 
 def row_capacity(count: int) -> int:

@@ -13,8 +13,6 @@ Two kinds of copies are always judged:
   - A denial, because it may exist only on the node that wrote it.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Container, Sequence
 from typing import Final

@@ -12,12 +12,10 @@ Every step leaves the database consistent, so commits, a crash or a second pass 
 two steps.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections import defaultdict
 from collections.abc import Generator, Iterable, Sequence
-from typing import Final, TypeAlias, TypeVar
+from typing import Final
 
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.history.past import verdicts
@@ -31,8 +29,7 @@ from parkingd.storage.history import shared_lines
 from parkingd.storage.history.counts_table import Quarters, counted_seq, put_counted_seq
 from parkingd.storage.history.shared_lines import PERIOD_MS, position_of, select
 
-_T = TypeVar("_T")
-Steps: TypeAlias = Generator[None, None, _T]
+type Steps[_T] = Generator[None, None, _T]
 """Work that pauses every few milliseconds. Each step needs an open transaction."""
 
 STEP_LINES: Final = 64

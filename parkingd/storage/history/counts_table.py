@@ -10,8 +10,6 @@ The hours and days of all time zones are made of such quarters, also on the days
 Every function raises sqlite3.Error, and those that write need an open transaction.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from collections.abc import Iterable, Sequence

@@ -8,8 +8,6 @@ next one.
 Every method raises sqlite3.Error, and each step needs an open transaction.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Reads the shared journal for the report by group, in steps: see `past.group_usage`."""
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Iterator
 from heapq import heappop, heappush

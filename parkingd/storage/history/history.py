@@ -13,10 +13,8 @@ Invariants:
      erasure's steps instead of its own. Only `ReadLatest` does not wait: its lines are masked.
 """
 
-from __future__ import annotations
-
 import sqlite3
-from typing import Final, TypeVar, assert_never
+from typing import Final, assert_never
 
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS, RECOUNTED
@@ -50,8 +48,6 @@ from parkingd.storage.history.shared_lines import (
     occurrence_of,
     position_of,
 )
-
-_T = TypeVar("_T")
 
 HISTORY_SCHEMA: Final = (*COUNTS_SCHEMA, *shared_lines.INDEXES, UNJUDGED_SCHEMA, ERASURE_SCHEMA)
 """What a journal needs to be shared. The statements are idempotent."""
@@ -193,14 +189,14 @@ class History:
             self.expire(self.overdue_ms)
             yield
 
-    def _after_erasures(self, steps: Steps[_T]) -> Steps[_T]:
+    def _after_erasures[T](self, steps: Steps[T]) -> Steps[T]:
         """The same work, with each step delayed until no erasure is unfinished."""
         while True:
             yield from self.erasures.finish_all()
             try:
                 next(steps)
             except StopIteration as end:
-                result: _T = end.value
+                result: T = end.value
                 return result
             yield
 

@@ -14,8 +14,6 @@ closed; at most `WAITING_MAX` readers wait; no answer contains an expired line, 
 still on the disk.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 from collections import deque

@@ -1,8 +1,6 @@
 """Where a stored journal begins. The retention period alone does not say that: it may have been
 raised, or the lines may come from a node that keeps fewer days."""
 
-from __future__ import annotations
-
 import sqlite3
 
 from parkingd.protocol.api.event_types import QUARTER_MS

@@ -3,15 +3,13 @@
 ``detail`` is a JSON object, so that the table can be read with any SQLite tool.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from types import NoneType
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car, without_region
@@ -73,7 +71,7 @@ _OPTIONAL_TYPES: Final = (str, int, str, int, int, str, bytes)
 TIME_MS_MAX: Final = 253_402_300_800_000
 """The year 10000, which cannot be displayed."""
 
-LineRow: TypeAlias = tuple[Value, ...]
+type LineRow = tuple[Value, ...]
 
 _encode: Final = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
@@ -225,7 +223,7 @@ def _detail_of(text: str) -> Detail | None:
     """Parse the JSON of the column ``detail``; None if it is malformed."""
     try:
         found = json.loads(text).items()
-    except (ValueError, AttributeError):
+    except ValueError, AttributeError:
         return None
     return tuple((name, tuple(each) if isinstance(each, list) else each) for name, each in found)
 

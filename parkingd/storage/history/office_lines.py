@@ -4,8 +4,6 @@ Neither has an index in the database, which every entry would have to maintain. 
 sqlite3.Error.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Reads the combined journal of all nodes for people, in the order of the corrected times."""
 
-from __future__ import annotations
-
 import sqlite3
 from typing import Final
 

@@ -10,8 +10,6 @@ would shift every earlier peak. Before the first replay, such lines therefore ge
 with their original change in occupancy.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 from collections import defaultdict

@@ -5,8 +5,6 @@ recorded them in the older lot. Only a running node can record a car, so the dae
 migration after its start (`daemon.pending_stays`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.core.events.records import Stay, dot_of, stay_cause, stay_since_ms

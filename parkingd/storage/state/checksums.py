@@ -9,20 +9,18 @@ The checksums count only while the table ``store`` has `STORE_CHECKSUM`. A migra
 both until its first start.
 """
 
-from __future__ import annotations
-
 import json
 import sqlite3
 import struct
 from collections.abc import Iterator, Mapping, Sequence
 from operator import itemgetter
-from typing import Any, Final, NamedTuple, TypeAlias
+from typing import Any, Final, NamedTuple
 from zlib import crc32
 
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value
 
-Row: TypeAlias = tuple[Any, ...]
+type Row = tuple[Any, ...]
 
 META_CHECKSUMS: Final = "checksums"
 

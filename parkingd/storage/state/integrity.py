@@ -5,8 +5,6 @@ check writes to the disk. The journal and its counts have no checksum: their che
 cannot be read, but not a changed letter.
 """
 
-from __future__ import annotations
-
 import sqlite3
 from collections.abc import Callable, Iterator
 from typing import Final

@@ -5,8 +5,6 @@ of the node are allocated among them. A node might then be unable to start withi
 under which it has run.
 """
 
-from __future__ import annotations
-
 import marshal
 from collections import deque
 from collections.abc import Iterable, Iterator

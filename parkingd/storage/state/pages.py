@@ -5,14 +5,12 @@ page. `readable_rows` therefore visits the pages in file order and decodes each 
 needs no schema: the caller recognises a table by the types of its columns.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import struct
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import BinaryIO, Final, TypeAlias
+from typing import BinaryIO, Final
 
 from parkingd.storage.history.shared_lines import FIRST_COPY
 from parkingd.storage.state.checksums import Row
@@ -31,7 +29,7 @@ _INTEGER_BYTES: Final = (0, 1, 2, 3, 4, 6, 8)
 _COLUMNS_MAX: Final = 11
 _PAYLOAD_BYTES_MAX: Final = 64 << 20
 
-ReadPage: TypeAlias = Callable[[int], bytes]
+type ReadPage = Callable[[int], bytes]
 
 
 def readable_rows(path: Path, is_wanted: Callable[[Row], bool] = bool) -> Iterator[Row]:
@@ -210,7 +208,7 @@ def _cell(page: bytes, offset: int, read: ReadPage, *, has_rowid: bool) -> tuple
         if len(payload) < size:
             return None
         row = tuple(_values(bytes(payload), start, types))
-    except (IndexError, ValueError):
+    except IndexError, ValueError:
         return None
     return ((rowid, *row[1:]) if has_rowid else row), end
 

@@ -7,8 +7,6 @@ meanwhile. So each step empties the WAL, and then zeroes the free space of some 
 the file. SQLite never reads those bytes, so a crash during such a write does no harm.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 

@@ -5,8 +5,6 @@ That is right for the torn last transaction of a power cut. If later transaction
 the frame was damaged after its commit, and acknowledged events would be lost.
 """
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable, Iterator
 from itertools import pairwise

@@ -4,8 +4,6 @@ Descriptions are the docstrings of the declarations. Objects allow further field
 versions add some.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -1,7 +1,5 @@
 """HTTP API responses: the node's JSON documents, and errors with their HTTP status."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Mapping

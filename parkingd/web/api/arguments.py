@@ -4,8 +4,6 @@ The JSON API uses RFC 3339 for times and hexadecimal digits for replica ids and 
 control socket uses integers. The daemon checks bounds and lengths, in one place for all clients.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from datetime import datetime

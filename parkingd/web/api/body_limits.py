@@ -4,8 +4,6 @@ A body must have room for every request that the control socket accepts, however
 encoder spells it. The node checks the limit of each argument afterwards.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Final
 

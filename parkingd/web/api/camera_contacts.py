@@ -8,8 +8,6 @@ camera's in these cases:
   known.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Collection
 from typing import Final

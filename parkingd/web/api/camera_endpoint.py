@@ -3,8 +3,6 @@
 Each message also yields a `DeviceContact`, from which the node logs and shows its faults.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The paths to which cameras post."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.device_tables import camera_name

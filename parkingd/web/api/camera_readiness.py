@@ -6,8 +6,6 @@ this port answers. A node that can still record some cars gives the address up o
 can do more, such as reach the etcd quorum.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from http import HTTPStatus
 from typing import Final, Protocol

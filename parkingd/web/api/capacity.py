@@ -5,8 +5,6 @@ take turns, so a flood of them leaves the event loop and the disk to the lanes. 
 docs/programs/http.md states the limits for users.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor

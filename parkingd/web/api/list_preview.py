@@ -1,7 +1,5 @@
 """`list_preview`: what `list import` would do, and the requests that do it."""
 
-from __future__ import annotations
-
 import io
 import json
 from base64 import b64decode

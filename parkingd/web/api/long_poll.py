@@ -5,8 +5,6 @@ behind. One shared request waits for the next event of any kind. Then each clien
 with its own filter, without waiting.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from functools import partial

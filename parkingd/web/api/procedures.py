@@ -5,8 +5,6 @@ A list of 100,000 cars is 17 MB of JSON and several times that as objects, so it
 page.
 """
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import AsyncGenerator, Iterator, Mapping
@@ -195,7 +193,7 @@ class LongBody:
         length = sum(map(len, self._pieces))
         return Response(200, b"", content_type, stream=self._stream, length=length)
 
-    async def _stream(self) -> AsyncGenerator[bytes, None]:
+    async def _stream(self) -> AsyncGenerator[bytes]:
         try:
             while self._pieces:
                 yield self._pieces.pop(0)

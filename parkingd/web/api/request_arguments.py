@@ -1,7 +1,5 @@
 """Reads the arguments of a verb from the query string, the body and the headers of a request."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final
@@ -36,7 +34,7 @@ def json_body(request: Request) -> dict[str, Any]:
     codec = charset(request.headers.get("content-type", ""))
     try:
         found = json.loads(request.body.decode(codec).removeprefix("\ufeff"))
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         found = None
     if not isinstance(found, dict):
         raise UsageError("the body is not a JSON object", 'send one such as {"plate": "ABC 123"}')

@@ -5,8 +5,6 @@ the daemon's event loop with one call into the node. Only `procedures` run in a 
 list of a hundred thousand cars does not block the loop.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import logging

@@ -15,8 +15,6 @@ the client's position past the events that its filter excludes.
 Source: HTML Standard, section "Server-sent events".
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -72,7 +70,7 @@ class EventStream:
         self._take(page)
         return page if isinstance(page, Trouble) else None
 
-    async def blocks(self) -> AsyncGenerator[bytes, None]:
+    async def blocks(self) -> AsyncGenerator[bytes]:
         """The body of the stream. Ends at the first error from the node."""
         yield RETRY
         while self._text:

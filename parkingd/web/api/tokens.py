@@ -3,8 +3,6 @@
 Only digests are stored and compared, so neither a traceback nor response timing leaks a token.
 """
 
-from __future__ import annotations
-
 import base64
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The verbs of the HTTP API: those of the control socket that name a role, and its own."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Final
 

@@ -12,8 +12,6 @@ On a system without ``TCP_INFO`` a request arrives when it is read.
 Source: tcp(7), and ``struct tcp_info`` in ``linux/tcp.h``.
 """
 
-from __future__ import annotations
-
 import socket
 import struct
 import sys

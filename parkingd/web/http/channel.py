@@ -5,8 +5,6 @@ streams of asyncio are not used: they read up to 256 KiB ahead and allocate as m
 which is too much for the hundreds of connections that a port holds.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ipaddress
@@ -14,7 +12,7 @@ import socket
 import ssl
 from collections.abc import Callable
 from functools import lru_cache
-from typing import Final, TypeVar
+from typing import Final
 
 from parkingd.web.http.arrival import TimedSocket
 
@@ -35,8 +33,6 @@ TLS_HANDSHAKE: Final = b"\x16\x03"
 Tls = ssl.SSLContext | Callable[[str], ssl.SSLContext] | None
 """The TLS configuration of a port. It may be a function that returns the context for the local
 address of a connection. The port then also accepts plain HTTP."""
-
-ResultT = TypeVar("ResultT")
 
 
 class Channel:
@@ -110,7 +106,7 @@ class Channel:
             await asyncio.sleep(pause_s)
             pause_s = min(pause_s * 1.5, RESET_POLL_S_MAX)
 
-    async def _through_tls(self, operation: Callable[[], ResultT]) -> ResultT:
+    async def _through_tls[ResultT](self, operation: Callable[[], ResultT]) -> ResultT:
         """Run a TLS operation, and send and receive bytes until it completes. Raises _Ended at the
         end of the input. OpenSSL is not told of that end, because it would refuse to write the
         response for a half-closed client."""

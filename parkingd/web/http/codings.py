@@ -1,7 +1,5 @@
 """The content coding of a request body. Source: RFC 9110, 8.4."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from http import HTTPStatus

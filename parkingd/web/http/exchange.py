@@ -5,8 +5,6 @@ The timeouts are generous, for slow devices. They do not protect other clients: 
 Source: RFC 9112.
 """
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import AsyncGenerator
@@ -127,7 +125,7 @@ class Exchange:
             self._next_event()  # The end of the message.
         return request
 
-    async def read_body(self) -> AsyncGenerator[bytes, None]:
+    async def read_body(self) -> AsyncGenerator[bytes]:
         """The pieces of the body. A client that waits for permission to send it gets that now."""
         if self._wire.they_are_waiting_for_100_continue:
             go_on = h11.InformationalResponse(status_code=100, headers=[], reason="Continue")

@@ -1,7 +1,5 @@
 """The listening socket of a port."""
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -1,7 +1,5 @@
 """Requests and responses as values, and the answers that both ports give alike."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncGenerator, Callable, Mapping
 from dataclasses import dataclass, field
 from http import HTTPStatus
@@ -65,7 +63,7 @@ class Response:
     body: bytes
     content_type: str = TEXT
     headers: Headers = ()
-    stream: Callable[[], AsyncGenerator[bytes, None]] | None = None
+    stream: Callable[[], AsyncGenerator[bytes]] | None = None
     """Produces the pieces after the body, each when the client has taken the previous one."""
     length: int | None = None
     """The length of body and stream together; None if the stream has no end."""

@@ -9,8 +9,6 @@ A *large* request has a body or a response of megabytes. A pool holds only a few
 bounds its memory however slowly the clients read.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections import Counter

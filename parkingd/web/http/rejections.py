@@ -1,7 +1,5 @@
 """Describes the connections and requests that the HTTP server itself rejects, for operators."""
 
-from __future__ import annotations
-
 import re
 import ssl
 from enum import Enum, auto

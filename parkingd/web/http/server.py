@@ -11,8 +11,6 @@ retried. An unexpected exception fails only that request (status 500) and its co
 failure of the listener stops the server.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import math
@@ -360,7 +358,7 @@ class HttpServer:
             return self._failed(fail_request(self._flag, error))
 
 
-async def _decoded(current: Exchange, decoder: Decoder) -> AsyncGenerator[bytes, None]:
+async def _decoded(current: Exchange, decoder: Decoder) -> AsyncGenerator[bytes]:
     """The pieces of the decoded body: at least one for each piece that was received."""
     async with aclosing(current.read_body()) as received:
         async for data in received:

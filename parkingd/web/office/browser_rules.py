@@ -6,8 +6,6 @@ page of another origin cannot send a custom header without a CORS preflight, whi
 Source: the OWASP cheat sheets Cross-Site Request Forgery Prevention and Session Management.
 """
 
-from __future__ import annotations
-
 import re
 from http import HTTPStatus
 from typing import Final

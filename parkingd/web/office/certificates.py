@@ -1,7 +1,5 @@
 """The TLS contexts of an office port whose certificates come from the cluster's own authority."""
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ A hash takes a quarter of a second and 16 MiB, so a worker thread computes it.
 Source: the OWASP cheat sheets Authentication and Password Storage.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import secrets

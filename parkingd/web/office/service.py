@@ -4,8 +4,6 @@ It has its own connections and threads. It is the only port that accepts a sessi
 reach the port of the lanes with a browser's credentials.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable
@@ -107,7 +105,7 @@ class OfficeService(ApiService):
             return self._answers.refusal(NO_PICTURE)
         media_type, data = found
 
-        async def pieces() -> AsyncGenerator[bytes, None]:
+        async def pieces() -> AsyncGenerator[bytes]:
             for at in range(0, len(data), STEP_BYTES):
                 yield data[at : at + STEP_BYTES]
 

@@ -3,8 +3,6 @@
 They are not verbs, because the node never sees a password or a session.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 

@@ -4,8 +4,6 @@ One password is hashed at a time, so sign-ins cannot take more than one core and
 have their own connections: a flood of them blocks no session, link or token.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math

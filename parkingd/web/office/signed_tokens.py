@@ -5,8 +5,6 @@ the token does not contain. So a link ends when the password is set, a session e
 changes, and both end when the account is removed or the cookie of the cluster changes.
 """
 
-from __future__ import annotations
-
 import hmac
 import json
 import re

@@ -1,8 +1,6 @@
 """The files of the page. They are read once, so a request never names a path on the disk, and an
 upgrade of the package does not mix a new page with a running daemon."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

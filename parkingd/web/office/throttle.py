@@ -1,7 +1,5 @@
 """Exponential backoff for the sign-ins of each name, whether or not an account has that name."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.lot.access import NAME_LENGTH_MAX

@@ -1,7 +1,5 @@
 """The requests that the ops port accepts, and their limits. Probes have their own connections."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from http import HTTPStatus
 from typing import Final

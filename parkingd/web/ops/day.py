@@ -5,8 +5,6 @@ journal: `Day` then keeps a cursor and reads only new events. `LastDay` explains
 occupancy is known.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable

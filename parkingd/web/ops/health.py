@@ -12,8 +12,6 @@ No warning affects liveness or readiness. With a failing disk or a lane that is 
 serves other requests, and a restart would not help.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final

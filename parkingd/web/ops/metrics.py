@@ -9,8 +9,6 @@ with ``sum``. In a healthy car park, ``gate_owned`` sums to 1 for each gate.
 Each scrape uses its own registry.
 """
 
-from __future__ import annotations
-
 import platform
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping

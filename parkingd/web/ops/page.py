@@ -5,8 +5,6 @@ their hashes. User-supplied text therefore could not run as a script even if the
 markup, which it never does.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from base64 import b64encode

@@ -6,13 +6,11 @@ Every document is built on request from the node's own reports. None contains a 
 may see the health of a car park need not know which cars are inside.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from http import HTTPStatus
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from parkingd.carpark.device_status.signs import free_on_signs
 from parkingd.formats.documents.disclosure import without_other_plates
@@ -56,8 +54,6 @@ DEGRADED_HEADER: Final = "X-Parkingd-Degraded"
 ANY_ORIGIN: Final = ("Access-Control-Allow-Origin", "*")
 """Lets a web page from another site, such as a sign, read the occupancy."""
 
-OutcomeT = TypeVar("OutcomeT", bound=Outcome)
-
 
 class Unanswered(Exception):
     """The node rejected a query or did not reply in time."""
@@ -77,7 +73,7 @@ class Backend(Protocol):
     def daemon(self) -> DaemonView:
         """The daemon's own state."""
 
-    async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
+    async def ask[OutcomeT: Outcome](self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
         """Send a command to the node and return its reply. Raises Unanswered."""
 
     async def read_lines(self, asked: ReadJournal) -> Document:

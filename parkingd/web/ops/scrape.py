@@ -1,7 +1,5 @@
 """The snapshot of the daemon from which health checks and metrics are computed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ A route queries the node with the same commands as any client. An HTTP response 
 both the event loop and the node work.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from typing import Final
@@ -36,7 +34,7 @@ from parkingd.protocol.api.outcomes import (
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.http.server import HttpServer
 from parkingd.web.ops.capacity import Router
-from parkingd.web.ops.routes import OutcomeT, Routes, Unanswered, not_answered
+from parkingd.web.ops.routes import Routes, Unanswered, not_answered
 from parkingd.web.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
 from parkingd.web.ops.tally import Tally
 
@@ -81,7 +79,7 @@ class OpsService:
         """Disconnect all clients and release the port."""
         await self._server.stop()
 
-    async def ask(self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
+    async def ask[OutcomeT: Outcome](self, command: Command, kind: type[OutcomeT]) -> OutcomeT:
         """Send a command to the node and return its reply. Raises Unanswered."""
         outcome = await self._ask(command)
         if isinstance(outcome, Failure):

@@ -8,8 +8,6 @@ Invariant: the keys of all counters come from bounded sets. A gate number above 
 as gate 0. No plate is stored, and no names except those of members.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence

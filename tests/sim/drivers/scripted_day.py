@@ -4,8 +4,6 @@ Scripted nodes have no adapters, so they get each reading as a command, no plate
 car is reported after it has gone.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """A driver who may pass gets through, or somebody is told."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.notifications.waiting_drivers import STRANGERS_MAX

@@ -1,7 +1,5 @@
 """The judge accepts an ideal car park, and catches each planted fault."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

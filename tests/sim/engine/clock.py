@@ -5,8 +5,6 @@ may drift. Its wall clock has a constant offset that a fault may change. Both ar
 demand.
 """
 
-from __future__ import annotations
-
 from parkingd.core.time.ids import Now
 
 EPOCH_MS = 1_790_000_000_000

@@ -8,8 +8,6 @@ Human-readable messages and their codes form a separate part. A reworded message
 only that part, unless the owner of a gate sends it to another node in an `EnterAnswer` frame.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import Enum
 from hashlib import blake2b

@@ -11,8 +11,6 @@ A disk that keeps journal lines has the product's own `History`, on SQLite in me
 stays unfinished until the next query, so commits, time corrections and crashes come in between.
 """
 
-from __future__ import annotations
-
 import random
 from bisect import bisect_left
 from dataclasses import dataclass, field, replace

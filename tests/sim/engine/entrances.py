@@ -4,8 +4,6 @@ A client of the control socket states its deadline and the time of its first att
 states neither: the node learns when the request arrived, and that the connection has closed.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 

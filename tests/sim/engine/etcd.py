@@ -1,7 +1,5 @@
 """A fake etcd for strong mode: one in-memory log that responds as a quorum would."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import Consulted, LogRun
 

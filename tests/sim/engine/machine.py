@@ -1,7 +1,5 @@
 """One simulated lane computer."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING

@@ -11,8 +11,6 @@ A running machine refuses connections if no process listens. A paused process ac
 machine without power does not respond.
 """
 
-from __future__ import annotations
-
 import struct
 from itertools import permutations
 from math import log

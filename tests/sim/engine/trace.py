@@ -4,8 +4,6 @@ A run keeps no trace by default. A failed run is replayed from its seed with tra
 has the virtual time in seconds, the node, a one-word kind and a description.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from parkingd.core.events.kinds import Correction, Enter, Event, Exit, Removal, Seal

@@ -5,8 +5,6 @@ image. A clone models a card copied into another machine. Neither is always dete
 disk, and the peers that know the replica's highest seq may be unreachable.
 """
 
-from __future__ import annotations
-
 import random
 from typing import TYPE_CHECKING
 

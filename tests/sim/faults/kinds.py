@@ -1,7 +1,5 @@
 """The kinds of faults. Each is a function that enables its faults in the options of a seed."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Final

@@ -6,8 +6,6 @@ In a storm, each act has its own random generator and its own chain of events, s
 does not change the timing of the others. At a site, an episode has one act of each kind.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import replace

@@ -4,8 +4,6 @@ A node then restamps the events that it has recorded with a wrong time. `excuse_
 of that repair.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import TYPE_CHECKING, Final
 

@@ -1,7 +1,5 @@
 """Plays seeds with both users, and counts the imports that have each kind of fault."""
 
-from __future__ import annotations
-
 import sys
 from argparse import ArgumentParser
 from collections import Counter

@@ -3,8 +3,6 @@
 Nothing here comes from the product, so that the truth cannot share a fault with the importer.
 """
 
-from __future__ import annotations
-
 import csv
 import io
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ An intact file must give the true list, so no importer passes by refusing. If a 
 destroyed a value, the import must name that line, and only that household may be missing.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from random import Random
 from typing import NamedTuple

@@ -5,8 +5,6 @@ table of columns, the user notices only a column that is not used although it sh
 plates that are taken for tags or the reverse. Any other misreading stays, and is a fault.
 """
 
-from __future__ import annotations
-
 import io
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The command line, the HTTP API and the office in front of a scripted node, without sockets."""
 
-from __future__ import annotations
-
 import io
 import json
 from contextlib import redirect_stderr, redirect_stdout

@@ -1,7 +1,5 @@
 """What happens at one entrance, step by step, and its comparison with the nodes."""
 
-from __future__ import annotations
-
 from random import Random
 
 from tests.sim.models.entrances import Entrances

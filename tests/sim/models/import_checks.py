@@ -1,7 +1,5 @@
 """The promises of an import that need no model, because they compare the list before and after."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import product
 

@@ -1,7 +1,5 @@
 """The files that the model of all writers imports, and the flags that go with them."""
 
-from __future__ import annotations
-
 from itertools import product
 from typing import NamedTuple
 

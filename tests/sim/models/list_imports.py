@@ -1,7 +1,5 @@
 """Imports a file of known plates at a scripted node, in the order of requests of each client."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode
 from itertools import groupby

@@ -1,7 +1,5 @@
 """A scripted node that admits only known plates, and its list as a cell for each plate and day."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from itertools import pairwise
 from typing import NamedTuple

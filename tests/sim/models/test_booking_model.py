@@ -1,7 +1,5 @@
 """Random writes to one plate, judged by what applies on each day before and after them."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

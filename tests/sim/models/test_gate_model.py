@@ -1,7 +1,5 @@
 """Drivers come to one entrance. The office, the journal and the pulses agree with what happened."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.sim.models.gate_reference import SITES, STEPS, Entrance

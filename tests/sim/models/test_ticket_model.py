@@ -1,7 +1,5 @@
 """Tickets are written through every entrance, and every reader agrees with `ticket_reference`."""
 
-from __future__ import annotations
-
 import csv
 from base64 import b64encode
 from random import Random

@@ -1,7 +1,5 @@
 """The model of the gate, while people set modes, hours and holidays across a clock change."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 
 import pytest

@@ -1,7 +1,5 @@
 """Runs of the model of all writers. The first seeds are in the quick suite's test_known_writers."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.sim.models.writers import KINDS, play

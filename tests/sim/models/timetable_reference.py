@@ -1,7 +1,5 @@
 """What the manual says about modes, with the zones of the standard library and no product code."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from datetime import date, datetime
 from zoneinfo import ZoneInfo

@@ -10,8 +10,6 @@ In every run, each import keeps the promises in `import_checks`, and an export c
 it is imported.
 """
 
-from __future__ import annotations
-
 import csv
 from contextlib import ExitStack, suppress
 from copy import deepcopy

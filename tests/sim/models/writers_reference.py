@@ -4,8 +4,6 @@ It shares no code with the product. The rules for ordinary periods that overlap 
 for it, so a write that depends on them raises `Intricate`, and the test does not send that write.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from copy import deepcopy
 from typing import NamedTuple

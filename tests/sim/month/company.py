@@ -5,8 +5,6 @@ reads every plate right, and only the exit errs. A denied driver goes away. Deli
 a key, which no node learns of, and the exit reads them right.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from random import Random

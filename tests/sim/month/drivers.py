@@ -1,7 +1,5 @@
 """Drives the traffic through a car park, and compares its count with the cars that are there."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 from statistics import mean

@@ -1,7 +1,5 @@
 """A small car park on scripted nodes, for traffic of days or weeks."""
 
-from __future__ import annotations
-
 from parkingd.devices.file import read_file
 from parkingd.protocol.api.commands import (
     ApplyDevices,

@@ -1,7 +1,5 @@
 """The first days of a small car park, on scripted nodes. The benchmark runs the whole month."""
 
-from __future__ import annotations
-
 from tests.sim.month.company import Scenario, play
 from tests.sim.month.drivers import drive
 from tests.sim.month.nodes import SPACES, Nodes

@@ -5,8 +5,6 @@ two weeks, a fleet with consecutive plates, and visitors who fill the lot on Sat
 seconds since a Monday, 00:00. Nothing here depends on the product.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from random import Random
 from string import ascii_uppercase, digits

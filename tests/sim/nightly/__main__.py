@@ -1,7 +1,5 @@
 """Plays nightly imports on the previous release and on the tree, and groups the differences."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 from argparse import ArgumentParser

@@ -11,8 +11,6 @@
 The cases that rules 2 and 3 permit are reported, but are not failures.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

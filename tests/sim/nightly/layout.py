@@ -1,7 +1,5 @@
 """Draws the form of a keeper's nightly file, and the fixed command that imports it."""
 
-from __future__ import annotations
-
 import csv
 import io
 from datetime import timedelta

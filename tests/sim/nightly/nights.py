@@ -3,8 +3,6 @@
 Nothing here comes from the product, so that the truth cannot share a fault with the importer.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from random import Random

@@ -1,7 +1,5 @@
 """Plays a sequence of nights on a version, in a long-lived process of that version."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

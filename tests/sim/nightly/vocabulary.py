@@ -1,7 +1,5 @@
 """The names and words of generated files. None of them is taken from the importer."""
 
-from __future__ import annotations
-
 _FIELDS = ("plate", "holder", "from", "until", "group", "region")
 USUAL_NAMES = [
     dict(zip(_FIELDS, it, strict=True))

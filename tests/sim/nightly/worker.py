@@ -5,8 +5,6 @@ import below is that version's own. It answers each line of JSON, a list of step
 with a line of their results.
 """
 
-from __future__ import annotations
-
 import gc
 import io
 import json

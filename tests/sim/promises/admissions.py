@@ -6,8 +6,6 @@
   gate owner. The same holds under partitions, goodbyes and kills if the lot has the rule `share`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, NamedTuple
 
 from parkingd.core.events.kinds import (

@@ -9,8 +9,6 @@ As in SWIM, a node that reads a suspicion of itself must refute it with a greate
 that has just resumed from a pause must accuse no member.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.effects import Notice

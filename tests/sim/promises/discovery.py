@@ -1,8 +1,6 @@
 """Discovery checker: healthy nodes that can reach each other must connect, even if discovery
 reports only a third node that is down."""
 
-from __future__ import annotations
-
 from itertools import permutations
 from typing import TYPE_CHECKING, Final
 

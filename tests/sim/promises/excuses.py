@@ -5,8 +5,6 @@ docs/internals/promises.md, and a test checks that the page has it. A checker sk
 rule only through `Excuses`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager

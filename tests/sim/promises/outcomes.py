@@ -20,8 +20,6 @@ No line may report a stranded driver without a cause:
 The checker reads only the nodes' effects, their replicated state and the relay.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final

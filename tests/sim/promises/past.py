@@ -6,8 +6,6 @@ and counts, and `past_oracle` compares them with what the cars did. The journal 
 holds only lines that the node wrote itself. A node whose disk is then replaced gets all of it back.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 

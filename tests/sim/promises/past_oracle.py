@@ -4,13 +4,11 @@ The oracle uses none of the store's rules. It counts distinct request ids, and t
 from the reference function of `history`.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from parkingd.core.events.kinds import Enter, Event, Exit, Removal
 from parkingd.core.time.causal import CausalContext
@@ -50,7 +48,7 @@ COLUMNS: Final = {
 
 DENIALS: Final = ("denied", DENIAL_SUMMARY)
 
-Identity: TypeAlias = tuple[int, ...]
+type Identity = tuple[int, ...]
 """The dot of a line. For a denial: its origin, its negated seq there, and its first time."""
 
 

@@ -10,8 +10,6 @@ no node says for `CORRECTED_MS` that:
     one-way link proves a node alive for `HEARD_MS`, so this may last that much longer.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from parkingd.carpark.operator.queries.gate_rows import UNOWNED

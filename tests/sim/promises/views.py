@@ -7,18 +7,16 @@ view. Views are compared four times a second but rarely change, so the shared vi
 only after a change.
 """
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, NamedTuple
 
 if TYPE_CHECKING:
     from tests.sim.engine.cluster import Cluster
     from tests.sim.engine.machine import Machine
 
-Incarnation: TypeAlias = tuple[str, int]
+type Incarnation = tuple[str, int]
 """The name of a member and its incarnation number."""
 
-LocalView: TypeAlias = tuple[Incarnation, list[Incarnation], bytes, int] | None
+type LocalView = tuple[Incarnation, list[Incarnation], bytes, int] | None
 """The view of one process: itself, its peers, their lot and its gates. None if the process is not
 running, is paused or has no lot.
 """

@@ -3,8 +3,6 @@
 A *path* leads from a message or an event body to one value in it, by field names and indexes.
 """
 
-from __future__ import annotations
-
 import dataclasses
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -60,7 +58,7 @@ def largest(layout: Layout[Any], whole: Any, path: Path) -> Any:
         try:
             array = msgpack.unpackb(msgpack.packb(layout.pack(changed, 0)), use_list=False)
             return layout.unpack(array, 0) == changed
-        except (WireError, OverflowError, ValueError):  # A row of a fixed length cannot grow.
+        except WireError, OverflowError, ValueError:  # A row of a fixed length cannot grow.
             return False
 
     assert is_carried(value_at(whole, path))

@@ -13,8 +13,6 @@ Terms:
     have several stays, and these are one car.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from typing import NamedTuple

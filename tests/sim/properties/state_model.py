@@ -1,7 +1,5 @@
 """Random histories of several replicas, to compare their state with `specification`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import NamedTuple
 

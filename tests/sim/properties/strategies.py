@@ -1,7 +1,5 @@
 """Hypothesis strategies for every valid event, record, request and message."""
 
-from __future__ import annotations
-
 import string
 from inspect import signature
 from operator import neg

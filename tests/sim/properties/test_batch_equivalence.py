@@ -1,7 +1,5 @@
 """Random entries have the same result in a batch as one by one."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

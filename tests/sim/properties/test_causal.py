@@ -1,7 +1,5 @@
 """The causal context, checked against a model: a plain set of dots."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

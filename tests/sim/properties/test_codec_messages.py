@@ -1,7 +1,5 @@
 """Frames: every message round-trips, and arbitrary bytes are rejected safely."""
 
-from __future__ import annotations
-
 import inspect
 import tracemalloc
 import zlib

@@ -1,7 +1,5 @@
 """The codec of events, records, remembered requests and contexts: round trips and corrupt input."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """The parser of commands accepts or refuses any arguments, and never fails."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 import pytest

@@ -1,7 +1,5 @@
 """Any interleaving of the readings of one car at three nodes leaves it inside until it exits."""
 
-from __future__ import annotations
-
 from itertools import permutations, product
 
 import pytest

@@ -1,7 +1,5 @@
 """The count depends on the events and the time, whatever their order and the reads between."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

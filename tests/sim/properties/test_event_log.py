@@ -1,7 +1,5 @@
 """The event log, checked against a model: a plain dict of all events above the floors."""
 
-from __future__ import annotations
-
 from hypothesis import given, settings
 from hypothesis import strategies as st
 

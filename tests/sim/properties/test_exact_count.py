@@ -1,7 +1,5 @@
 """With devices that do not err, the estimate is exact after every car, also beyond the horizon."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -5,8 +5,6 @@ are only ever added. If a line no longer decodes to the value below, rolling upg
 stored data break.
 """
 
-from __future__ import annotations
-
 import zlib
 from typing import get_args
 

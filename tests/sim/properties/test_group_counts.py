@@ -1,7 +1,5 @@
 """The incremental counts of the groups equal a full recount, whatever happens in whatever order."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

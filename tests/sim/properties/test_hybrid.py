@@ -1,7 +1,5 @@
 """The hybrid logical clock never goes back, unless it is far ahead of cluster time."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

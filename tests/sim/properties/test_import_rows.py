@@ -1,7 +1,5 @@
 """The rows of an import: one unusual row among many, at any block boundary, and their batches."""
 
-from __future__ import annotations
-
 import io
 from unittest.mock import patch
 

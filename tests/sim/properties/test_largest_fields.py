@@ -1,8 +1,6 @@
 """A field has one limit, the one that its layout declares: no limit of the unpacker or of a frame
 refuses a value that the layout accepts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@ other fields as before. It preserves the new field if that belongs to a car.
 This rule lets every message, event and record grow without a new wire version.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from inspect import signature
 from typing import Any, get_args

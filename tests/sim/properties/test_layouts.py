@@ -1,7 +1,5 @@
 """The layout tables are complete, and a rejection names the invalid field."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 import msgpack

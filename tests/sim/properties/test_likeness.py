@@ -1,7 +1,5 @@
 """Plate similarity, checked against its plain definition on typical camera misreadings."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

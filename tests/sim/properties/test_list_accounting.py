@@ -3,8 +3,6 @@
 The words are random, and the periods have random spellings, so no vocabulary can pass this test.
 """
 
-from __future__ import annotations
-
 import io
 import re
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """The invariants of near matches, on plates of so few characters that many are alike."""
 
-from __future__ import annotations
-
 from itertools import pairwise, product
 
 import pytest

@@ -4,8 +4,6 @@ Every scenario is tried with several merge orders, and with the clock of the les
 ten years behind, and ten years ahead until shortly before the merge.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.metadata import value_of

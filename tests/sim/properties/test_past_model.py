@@ -4,8 +4,6 @@ A *tame* life repairs everything before a line expires, a disk is lost or a plat
 counts must equal those of an oracle. A *wild* life does not: its nodes must still have equal lines.
 """
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The batch fast paths for entries give the same result as processing them one by one."""
 
-from __future__ import annotations
-
 import msgpack
 import pytest
 from hypothesis import example, given, settings

@@ -1,7 +1,5 @@
 """Plate normalisation: all spellings of a plate have one key, and any text is handled safely."""
 
-from __future__ import annotations
-
 import sys
 import unicodedata
 

@@ -5,8 +5,6 @@ snapshots and vectors in between, so each minted event covers exactly what its s
 order another replica applies those events, its view must equal that of `specification.cars_inside`.
 """
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

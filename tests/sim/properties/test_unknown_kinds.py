@@ -5,8 +5,6 @@ events in any order, and join snapshots of each other and of a site that knows e
 their upgrade, the view must equal that of the naive reference in `test_state`.
 """
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

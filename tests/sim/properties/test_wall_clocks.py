@@ -1,7 +1,5 @@
 """Clock selection: the majority of wall clocks wins, or else the clock that was correct before."""
 
-from __future__ import annotations
-
 from hypothesis import given
 from hypothesis import strategies as st
 

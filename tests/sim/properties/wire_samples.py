@@ -1,7 +1,5 @@
 """A sample of every message, event and record of the wire protocol."""
 
-from __future__ import annotations
-
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import RequestEffect, Stay, StayExtra, Tombstone
 from parkingd.core.events.terms import Terms

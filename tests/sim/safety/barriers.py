@@ -5,8 +5,6 @@ actions are checked independently: the fencing tokens at a gate never decrease, 
 claimed by a node, and no token belongs to two incarnations.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from parkingd.core.lot.gates import FencingToken

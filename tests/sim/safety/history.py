@@ -8,8 +8,6 @@ An event is added when its origin submits it to its disk. A crash removes the ev
 did not keep. Such a dot never existed, because nothing may refer to it before its commit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

@@ -2,8 +2,6 @@
 also add up to the number of cars inside.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.node.node import Node

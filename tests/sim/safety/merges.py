@@ -5,8 +5,6 @@ checked: one lot has more nodes than the other, and does not have far fewer even
 or configures these settings.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from tests.sim.safety.history import Violation

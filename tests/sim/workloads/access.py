@@ -4,8 +4,6 @@ There are few names, so that a name is removed on one side of a partition while 
 password, or its token is adopted again, on the other.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from parkingd.core.lot.access import TOMBSTONE, digest_of, id_of, token_grant

@@ -7,8 +7,6 @@ gives up after no reply or too many rejections. The entry may be on record by th
 attendant may record an exit. No entry may be recorded later.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Every table that an operator applies is different from all others in each of its
 mixture of two tables is one that nobody has applied.
 """
 
-from __future__ import annotations
-
 import json
 from typing import TYPE_CHECKING, Final
 

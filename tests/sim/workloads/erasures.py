@@ -4,8 +4,6 @@ The reference function ignores erasure, because erasing a plate changes no visib
 cluster has healed, the checker searches every node for remains of the plate.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 

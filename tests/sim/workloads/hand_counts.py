@@ -1,7 +1,5 @@
 """Workload and checker for counts by hand, made at any node."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from parkingd.core.events.kinds import Setting

@@ -4,8 +4,6 @@ The reference model: an entry is on a node's list if the node's context has its 
 that covers it, and its plate has not been erased since.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from parkingd.core.events.erased import erased_key

@@ -5,8 +5,6 @@ import must therefore change nothing: it may neither bring back a car that has l
 stay. The final checks of the cars verify that.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from parkingd.carpark.readings.car_events.row_ids import row_request

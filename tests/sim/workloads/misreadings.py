@@ -5,8 +5,6 @@ the state must follow the car. An operator also enters plates of absent cars and
 Requests are retried at other nodes throughout, as a script does when it gets no reply.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final

@@ -1,7 +1,5 @@
 """Workload that imports finished stays whose journal lines expire during the run, or at once."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.commands import ImportRows

@@ -9,8 +9,6 @@ the same plate or a look-alike.
   the message with the greatest revision says.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final

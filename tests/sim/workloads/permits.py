@@ -9,8 +9,6 @@ An exit may end the stay of a tag in place of a plate, or the reverse, only if t
 only candidate.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from parkingd.carpark.readings.waiting_cars import UNREADABLE_MS

@@ -4,8 +4,6 @@ Hours begin or end at the next full minute, and holds last for seconds, so modes
 are in progress. The reference reads the registers' texts, and takes local times from `zoneinfo`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from datetime import datetime, timedelta
 from random import Random

@@ -8,8 +8,6 @@ The outcome of every gate event is kept, so that `final` can check the healed cl
 Messy plates receive arbitrary commands, and are checked against the reference function only.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace

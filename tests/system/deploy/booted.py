@@ -1,7 +1,5 @@
 """Containers in which systemd is the first process."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from pathlib import Path

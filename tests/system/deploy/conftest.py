@@ -1,7 +1,5 @@
 """The shared Docker Engine and image. Tests that need them are skipped if they are missing."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path

@@ -6,8 +6,6 @@ packages and this machine's Python, and passed to the Dockerfile as an ARG. The 
 requirements.lock are downloaded beforehand, checked by hash, and served as an index on loopback.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import http.server

@@ -6,8 +6,6 @@ stands in for Grafana, which the project's package registries do not offer: quer
 titles, units and legends come from the dashboard, but the rendering is its own.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from html import escape

@@ -5,8 +5,6 @@ finds that server through `resolv.conf`. A pod has its own volume and a control 
 and parkingd-ctl runs inside it.
 """
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """Renders k8s/ with kustomize and Helm, and parses the manifests."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -3,8 +3,6 @@
 A real Prometheus (Debian's package) scrapes them; everything is on loopback and gone at the end.
 """
 
-from __future__ import annotations
-
 import random
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The script of `helm test`, which passes only if all nodes report the same state."""
 
-from __future__ import annotations
-
 import http.server
 import json
 import subprocess

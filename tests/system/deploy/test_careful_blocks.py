@@ -4,8 +4,6 @@ The installer and the daemon are real, on a temporary root. `tests/system/upgrad
 types the pages about upgrades.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

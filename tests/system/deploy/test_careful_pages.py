@@ -4,8 +4,6 @@ The programs are stand-ins that only note their calls, and fail on demand. The s
 blocks on a real cluster.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import sqlite3

@@ -1,7 +1,5 @@
 """The chart rejects invalid values, documents every value, and warns about risky ones."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

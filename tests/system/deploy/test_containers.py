@@ -1,7 +1,5 @@
 """Nodes in containers find each other through DNS, lose no data, and stop gracefully."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Generator
 
@@ -28,7 +26,7 @@ class ExecEntries(Workers):
         self.failed = 0
         super().__init__([self._drive(engine)])
 
-    def _drive(self, engine: Engine) -> Generator[None, None, None]:
+    def _drive(self, engine: Engine) -> Generator[None]:
         for number in itertools.count():
             plate = f"CAR{number:05}"
             targets = list(self.targets)

@@ -1,7 +1,5 @@
 """Checks the Dockerfile, and the image that it builds."""
 
-from __future__ import annotations
-
 import configparser
 import json
 import re

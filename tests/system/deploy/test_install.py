@@ -4,8 +4,6 @@ The machines are containers on a bridge in a network namespace, in which the cam
 run too. pip gets the wheels of requirements.lock from a folder.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import itertools

@@ -1,7 +1,5 @@
 """The verdicts of the check in `examples/keepalived.conf`. `tests/system/net` runs keepalived."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import socket

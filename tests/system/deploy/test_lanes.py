@@ -1,7 +1,5 @@
 """Devices, attendants and notifications on Kubernetes, alike from kustomize and Helm."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The rendered manifests are valid for every supported Kubernetes, and as strict as documented."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Checks the metrics, the alerting rules and their tests with promtool."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

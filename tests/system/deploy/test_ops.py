@@ -1,7 +1,5 @@
 """The operations port as Kubernetes, Prometheus and `helm test` use it, on nodes in containers."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import re

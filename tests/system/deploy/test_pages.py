@@ -1,7 +1,5 @@
 """The commands of the deployment pages parse, and the names that they use exist."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The chart renders with the previous release's values, as with `--reuse-values`."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

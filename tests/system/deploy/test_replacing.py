@@ -1,7 +1,5 @@
 """What `parkingd install` checks and keeps before it replaces a database, a cookie or settings."""
 
-from __future__ import annotations
-
 import os
 import re
 

@@ -1,7 +1,5 @@
 """The mode `strong` on Kubernetes: an etcd beside the nodes, alike from kustomize and Helm."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The systemd unit: verified, checked for its sandboxing, and run by systemd in a container."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

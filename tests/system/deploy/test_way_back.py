@@ -1,7 +1,5 @@
 """What a failed installation, a restore and a removal delete, restore and keep."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterator

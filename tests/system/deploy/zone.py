@@ -4,8 +4,6 @@ The records (pod -> address) are read for every query, from a file beside this o
 in a container of the image, and needs only the image's Python and packages.
 """
 
-from __future__ import annotations
-
 import json
 import socket
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The examples are scripts, not a package, so their folder is added to the import path."""
 
-from __future__ import annotations
-
 import sys
 
 from tests import ROOT

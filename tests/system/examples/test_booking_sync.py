@@ -1,7 +1,5 @@
 """The booking example, with real daemons."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 Each test has a process of its own, because pytest and other tests change the state of theirs.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import textwrap

@@ -1,7 +1,5 @@
 """The example cameras against a real control socket: each car keeps one request id."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The movements generated from a day's figures add up to them, and are deterministic."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from itertools import islice, pairwise
 from pathlib import Path

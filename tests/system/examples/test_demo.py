@@ -1,7 +1,5 @@
 """The demo in a terminal: the dashboard is shown, a daemon is killed, and all is cleaned up."""
 
-from __future__ import annotations
-
 import json
 import os
 import pty

@@ -1,7 +1,5 @@
 """The examples run as a new user would run them, and their own checks detect faults."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The mirror has each passage once, although both nodes record it and everything fails in turn."""
 
-from __future__ import annotations
-
 import shutil
 import sqlite3
 import subprocess

@@ -1,7 +1,5 @@
 """The README's first command, as it stands there, in a copy of the checkout."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

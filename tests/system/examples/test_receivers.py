@@ -1,7 +1,5 @@
 """The barrier relay and the webhook, with a real daemon and real receivers."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -3,8 +3,6 @@
 Every process lacks the calls and files that only Linux has, because the trial should run on macOS.
 """
 
-from __future__ import annotations
-
 import os
 import pty
 import re

@@ -1,7 +1,5 @@
 """Types docs/start/lane.md into one shell. Only its fixed ports are replaced by free ones."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """A Mosquitto on loopback, and a client that records everything that it passes on."""
 
-from __future__ import annotations
-
 import json
 import socket
 import subprocess

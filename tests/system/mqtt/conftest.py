@@ -1,7 +1,5 @@
 """A broker for each test, and a Home Assistant beside it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

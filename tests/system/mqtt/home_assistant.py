@@ -1,7 +1,5 @@
 """The real Home Assistant, with a button and a switch whose commands arrive at the broker."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

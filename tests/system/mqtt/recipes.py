@@ -1,7 +1,5 @@
 """Reads the recipes for devices in docs/lane."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What the real Mosquitto does with a command of the kind `mqtt`."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The real Home Assistant shows the sensors of the discovery message, and opens a barrier."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 from itertools import islice

@@ -1,7 +1,5 @@
 """`isolate` and the broker do not affect each other."""
 
-from __future__ import annotations
-
 from tests.support.harness import Cluster
 from tests.system.mqtt.broker import LANES, Mosquitto
 

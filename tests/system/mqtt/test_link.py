@@ -1,7 +1,5 @@
 """How one connection to a real broker waits for its socket."""
 
-from __future__ import annotations
-
 import os
 import resource
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Plates come in, and the lot goes out, while nodes and the broker fail."""
 
-from __future__ import annotations
-
 import json
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Each recipe of docs/lane is typed against a real daemon, and has its effect."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

@@ -1,7 +1,5 @@
 """The states that Frigate and a loop publish."""
 
-from __future__ import annotations
-
 import json
 import time
 

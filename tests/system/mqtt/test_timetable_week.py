@@ -2,8 +2,6 @@
 9 to 14 on Saturday, otherwise for known plates, with ten spaces for a company. Summer time begins
 in the last night of the week."""
 
-from __future__ import annotations
-
 import shlex
 import signal
 import time

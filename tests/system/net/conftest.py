@@ -1,7 +1,5 @@
 """Labs for tests; without root and network namespaces every test here is skipped."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -5,8 +5,6 @@ are files, so a partition never separates a test from a daemon. Each daemon has 
 runtime directory and data directory, and every home has a copy of the cookie.
 """
 
-from __future__ import annotations
-
 import shlex
 import time
 from collections import Counter

@@ -4,8 +4,6 @@ Each lane has a stand-in relay on a machine of its own, and a camera that posts 
 times are wall times in seconds, as in the log of a relay.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Sequence

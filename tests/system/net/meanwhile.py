@@ -4,8 +4,6 @@ Both use the control sockets from their own threads, because the in-process park
 only one command at a time.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 import time
@@ -35,7 +33,7 @@ class Worker:
     An exception of a step is raised again by `end`.
     """
 
-    def __init__(self, steps: Generator[None, None, None]) -> None:
+    def __init__(self, steps: Generator[None]) -> None:
         self._steps = steps
         self._is_over = threading.Event()
         self._error: BaseException | None = None
@@ -67,7 +65,7 @@ class Worker:
 class Workers:
     """A group of workers that run until the `with` block ends."""
 
-    def __init__(self, steps: Iterable[Generator[None, None, None]]) -> None:
+    def __init__(self, steps: Iterable[Generator[None]]) -> None:
         self._workers = [Worker(each) for each in steps]
 
     def __enter__(self) -> Self:
@@ -95,7 +93,7 @@ class Watch(Workers):
         """Every value of this field in any item of any daemon."""
         return {item[key] for document in self.seen for item in document["items"]}
 
-    def _read(self, daemon: Daemon, verb: str) -> Generator[None, None, None]:
+    def _read(self, daemon: Daemon, verb: str) -> Generator[None]:
         with closing(daemon.client()) as client:
             while True:
                 answer = client.call(verb, {})
@@ -143,9 +141,7 @@ class Cars(Workers):
                 locks.enter_context(lock)
             yield self.plates()
 
-    def _lane(
-        self, lane: int, gate_count: int, prefix: str, parked_max: float
-    ) -> Generator[None, None, None]:
+    def _lane(self, lane: int, gate_count: int, prefix: str, parked_max: float) -> Generator[None]:
         parked, cars = self._parked[lane], enumerate(plate_numbers(f"{prefix}{lane}X"))
         car = 0
         with closing(Caller(self._controls, lane, self.troubles)) as caller:

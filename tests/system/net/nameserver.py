@@ -4,8 +4,6 @@ It serves only the domain `parkingd.test`, and forwards nothing. Its records are
 so a change restarts it, which takes a few milliseconds.
 """
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Mapping

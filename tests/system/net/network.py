@@ -7,8 +7,6 @@ The name of each namespace contains the id of the process that created it. Names
 processes are left over from interrupted runs, and are removed before the first network is created.
 """
 
-from __future__ import annotations
-
 import atexit
 import ctypes
 import functools

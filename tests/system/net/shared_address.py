@@ -1,7 +1,5 @@
 """Three nodes behind `examples/keepalived.conf`, and a camera that has only the shared address."""
 
-from __future__ import annotations
-
 import json
 import re
 import secrets

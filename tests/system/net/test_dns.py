@@ -1,7 +1,5 @@
 """Pods without multicast, and a name server whose responses change, fail or time out."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

@@ -5,8 +5,6 @@ waits, so ``.ci/search faults`` plays all rows at once. ``-rP`` shows the status
 That needs two idle cores, or deliveries exceed their time limit.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack

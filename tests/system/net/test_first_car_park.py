@@ -1,7 +1,5 @@
 """Runs docs/start/trial.md verbatim: its commands and camera message."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """A second machine joins with the one command that the first machine prints."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

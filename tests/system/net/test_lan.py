@@ -1,7 +1,5 @@
 """Machines of one LAN without any configured peer."""
 
-from __future__ import annotations
-
 from tests.support.harness import Ended, agree
 from tests.system.net.lab import PORT, TRIO, NetLab, served_once, shared_out, whole
 

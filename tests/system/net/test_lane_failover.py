@@ -3,8 +3,6 @@
 The tests assert only the times that P12 states. `tools.bench` measures the others.
 """
 
-from __future__ import annotations
-
 import signal
 import sys
 import time

@@ -1,7 +1,5 @@
 """A command that was given up does not reach the relay when the network recovers."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

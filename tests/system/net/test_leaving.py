@@ -1,7 +1,5 @@
 """Nodes that leave, gracefully or not, under load."""
 
-from __future__ import annotations
-
 import signal
 
 import pytest

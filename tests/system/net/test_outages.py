@@ -1,7 +1,5 @@
 """Machines that lose power, freeze for a while, or stall briefly."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

@@ -3,8 +3,6 @@
 These nodes find each other only by multicast.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

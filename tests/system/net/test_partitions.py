@@ -1,7 +1,5 @@
 """Full partitions, one-way partitions and flapping links."""
 
-from __future__ import annotations
-
 import json
 import time
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """A camera with one address, and the real keepalived. `tools.bench` measures the outages."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack, closing
 
 from tests.support.polling import until

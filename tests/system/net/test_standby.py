@@ -1,7 +1,5 @@
 """What the nodes say of the real keepalived, and how `install` finds an address in use."""
 
-from __future__ import annotations
-
 import sys
 from contextlib import ExitStack
 

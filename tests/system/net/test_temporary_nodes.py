@@ -1,14 +1,11 @@
 """`LocalCluster`, the demo and the examples send nothing to the LAN, unless the caller asks."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
-from typing import TypeVar
 
 import pytest
 
@@ -17,8 +14,6 @@ from parkingd.testing import LocalCluster
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.network import Network
-
-ResultT = TypeVar("ResultT")
 
 ETH_P_ALL = 3
 ETHERTYPE_IPV6 = b"\x86\xdd"
@@ -32,7 +27,7 @@ class CapturedMachine:
         self._machine = network.add_machine()
         self._capture = self.run(open_capture)
 
-    def run(self, action: Callable[[], ResultT]) -> ResultT:
+    def run[ResultT](self, action: Callable[[], ResultT]) -> ResultT:
         with ThreadPoolExecutor(1, initializer=self._machine.enter) as thread:
             return thread.submit(action).result()
 

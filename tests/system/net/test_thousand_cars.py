@@ -12,8 +12,6 @@ The variable SEED chooses the faults. The timing varies, so a failure may need a
 back. `pytest -s` shows the faults and the figures.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import signal

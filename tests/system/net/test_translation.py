@@ -1,7 +1,5 @@
 """Nodes behind address translation: a router that only lets them dial out, and mapped ports."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.peers.secrets.invitation import read_invitation

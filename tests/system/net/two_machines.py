@@ -4,8 +4,6 @@ Two machines share an address through keepalived. The camera, the relay, the bro
 server with the monitor have a machine each.
 """
 
-from __future__ import annotations
-
 import fcntl
 import secrets
 import ssl

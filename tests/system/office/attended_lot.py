@@ -4,8 +4,6 @@
 docs/images/office.png.
 """
 
-from __future__ import annotations
-
 import select
 import socket
 import socketserver

@@ -3,8 +3,6 @@
 It speaks the DevTools protocol: one JSON object and a zero byte for each message.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """A person at a browser: real mouse and key events, aimed at what the page says."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

@@ -4,8 +4,6 @@
 display, in light and dark themes. ``docs/images/page.png`` is the wall display in the light theme.
 """
 
-from __future__ import annotations
-
 import random
 import sys
 import tempfile

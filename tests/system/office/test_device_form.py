@@ -1,7 +1,5 @@
 """The forms of the devices in a real browser: each set-up leads to the right table."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Around every view: the waiting driver, a slow or lost connection, the account, and errors."""
 
-from __future__ import annotations
-
 import shutil
 import threading
 from collections.abc import Iterator

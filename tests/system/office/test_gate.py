@@ -1,7 +1,5 @@
 """The attendant sees why a driver waits, and his car, in a real browser."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta

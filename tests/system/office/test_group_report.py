@@ -1,7 +1,5 @@
 """The report by group in parkingd-ctl, the API, Python and the office."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

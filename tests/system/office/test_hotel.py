@@ -1,7 +1,5 @@
 """A hotel imports its guests on three mornings, and answers questions only on the first."""
 
-from __future__ import annotations
-
 import shutil
 from datetime import datetime, timedelta
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The office's import removes a holder's old plate only after it has stored the new one."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A browser that has the car park's certificate authority never warns about the office."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from urllib.parse import urlsplit

@@ -1,7 +1,5 @@
 """An attendant does his eight jobs in a real browser, and the node under him is killed midway."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The office's port across nodes and restarts: failover, TLS, backups, and its start."""
 
-from __future__ import annotations
-
 import shutil
 import ssl
 from contextlib import closing

@@ -3,8 +3,6 @@
 ``OFFICE_PICTURES=FOLDER`` saves a screenshot of each view.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The web page in a real browser, at the sizes of a phone and a wall display."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import signal

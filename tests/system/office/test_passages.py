@@ -1,7 +1,5 @@
 """Passages, the cars inside and the time zone, in a browser that is far from the car park."""
 
-from __future__ import annotations
-
 import csv
 import json
 import shutil

@@ -1,7 +1,5 @@
 """The office tells the past from the journal, also after the list of known plates has changed."""
 
-from __future__ import annotations
-
 import csv
 import json
 import shutil

@@ -1,7 +1,5 @@
 """What the set-up shows to people: the shared address, and the faults of devices in German."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from urllib.parse import urlsplit

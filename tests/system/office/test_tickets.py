@@ -1,7 +1,5 @@
 """An attendant imports, renews and edits season tickets in a real browser."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

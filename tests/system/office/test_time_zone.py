@@ -1,7 +1,5 @@
 """The car park's time zone in parkingd-ctl, the API and Python, and who opened a gate."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta

@@ -1,8 +1,6 @@
 """The steps of docs/office/timetable.md and docs/office/tickets.md#a-limit-for-a-group in a
 browser, and what cars then meet."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Nobody watches the office: a message calls somebody, who lets the car in from a phone."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Real faults of a car park, as its operator and its attendant see them."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ The node's clock leaps to a Friday, so the real day and time do not matter. The 
 date and time zone than the car park.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass

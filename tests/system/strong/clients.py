@@ -4,8 +4,6 @@ A client retries a request with its id on the next daemon until it gets a decisi
 barrier has to.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from collections.abc import Callable, Sequence

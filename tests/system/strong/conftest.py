@@ -1,7 +1,5 @@
 """etcd for tests; without its program every test here is skipped."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Members of etcd on loopback, or on machines of their own: started, frozen and killed."""
 
-from __future__ import annotations
-
 import atexit
 import json
 import signal

@@ -1,7 +1,5 @@
 """A loopback proxy that adds latency to a member of etcd."""
 
-from __future__ import annotations
-
 import socket
 import socketserver
 import threading

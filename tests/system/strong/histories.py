@@ -1,7 +1,5 @@
 """Records the history of concurrent clients, and checks that it is linearizable."""
 
-from __future__ import annotations
-
 import os
 import random
 import threading

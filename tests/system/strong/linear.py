@@ -7,8 +7,6 @@ It keeps every possible state of the car park, each with the requests that are l
 no response yet.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

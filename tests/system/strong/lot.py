@@ -1,7 +1,5 @@
 """Daemons in the admission mode ``strong``."""
 
-from __future__ import annotations
-
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
 from tests.system.strong.clients import Result

@@ -1,7 +1,5 @@
 """Three machines with a member of etcd and a daemon each, one of which is partitioned."""
 
-from __future__ import annotations
-
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing

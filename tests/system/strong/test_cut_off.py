@@ -1,7 +1,5 @@
 """A node without a quorum, and a node that was paused."""
 
-from __future__ import annotations
-
 import signal
 import time
 from uuid import uuid4

@@ -1,7 +1,5 @@
 """An etcd that requires certificates or a password, is full, or has lost its data."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Eight clients of three daemons get linearizable responses during a fault."""
 
-from __future__ import annotations
-
 import signal
 import threading
 import time

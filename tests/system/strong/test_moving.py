@@ -1,7 +1,5 @@
 """From the admission mode `local` to `strong` and back, as docs/operate/strong.md says."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

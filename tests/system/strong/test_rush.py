@@ -1,7 +1,5 @@
 """600 cars, 100 spaces, three daemons: exactly 100 come in, whatever dies meanwhile."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from collections import Counter

@@ -1,7 +1,5 @@
 """This version continues a log that a release has written to etcd."""
 
-from __future__ import annotations
-
 import json
 from base64 import b64encode
 

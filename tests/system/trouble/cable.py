@@ -8,8 +8,6 @@ proxy, because a peer is dialled back at the address it came from.
 During a partition, open connections are closed, and new ones are accepted but get no data.
 """
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Coroutine

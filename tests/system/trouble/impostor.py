@@ -4,8 +4,6 @@ It binds a ROUTER and a PUB socket as a daemon does, accepts connections, and re
 the frame that the test supplies.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """`parkingd-ctl backup` against a real daemon, and the check before a restore."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

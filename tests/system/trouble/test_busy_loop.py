@@ -1,7 +1,5 @@
 """A daemon that is overloaded with requests keeps sending heartbeats."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

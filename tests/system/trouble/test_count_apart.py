@@ -1,7 +1,5 @@
 """Three real daemons that were cut apart during a hotel's week show one count afterwards."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

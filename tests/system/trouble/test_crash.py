@@ -1,7 +1,5 @@
 """Acknowledged writes survive when nodes are killed, frozen or all switched off together."""
 
-from __future__ import annotations
-
 import signal
 import threading
 from typing import Any

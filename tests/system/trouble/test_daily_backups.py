@@ -1,7 +1,5 @@
 """`--backup-dir` on a real daemon."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

@@ -1,7 +1,5 @@
 """A daemon that runs out of file descriptors keeps running and shows a warning."""
 
-from __future__ import annotations
-
 import os
 import resource
 import socket

@@ -1,7 +1,5 @@
 """Independent programs judge what is sent: lighttpd the authentication, and mbpoll the Modbus."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 from collections.abc import Iterator

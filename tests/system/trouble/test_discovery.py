@@ -1,7 +1,5 @@
 """Discovery of daemons that have no configured peers."""
 
-from __future__ import annotations
-
 import os
 import pty
 import re

@@ -1,7 +1,5 @@
 """`doctor` on a real daemon that is healthy, has a warning, hangs and is gone."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

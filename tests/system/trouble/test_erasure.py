@@ -1,7 +1,5 @@
 """An erasure runs beside the cars, and outlives a crash."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from parkingd.client.control.client import Trouble

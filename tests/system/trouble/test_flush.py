@@ -5,8 +5,6 @@ of a call before its thread continues. A correct daemon therefore passes under a
 is delayed, so that whatever does not wait for it comes first.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """HTTP clients and cameras of a paused daemon: see `protocol.context.late_requests`."""
 
-from __future__ import annotations
-
 import json
 import socket
 import ssl

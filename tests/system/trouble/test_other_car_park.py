@@ -1,7 +1,5 @@
 """Which backups `parkingd install --restore` refuses beside real daemons."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Two daemons are partitioned for a while, and converge afterwards."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from typing import Any

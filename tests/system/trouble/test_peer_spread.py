@@ -1,7 +1,5 @@
 """One known peer is enough: a hello carries the addresses of the other members."""
 
-from __future__ import annotations
-
 from tests.support.harness import Cluster
 from tests.support.polling import until
 

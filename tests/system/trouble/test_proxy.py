@@ -1,7 +1,5 @@
 """Both HTTP ports behind a real nginx with its default settings, under a sub-path."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import socket

@@ -1,7 +1,5 @@
 """Real daemons drive the stand-in relay and a local command, also after a node is killed."""
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The past outlives every disk of a car park, if the disks are replaced one after the other."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """An exception while one request is served fails that request, and the node keeps running."""
 
-from __future__ import annotations
-
 import socket
 
 import pytest

@@ -1,7 +1,5 @@
 """Real daemons and a Shelly with HTTPS whose chip does one thing at a time, and slowly."""
 
-from __future__ import annotations
-
 import socket
 import socketserver
 import ssl

@@ -1,7 +1,5 @@
 """Discovery through DNS SRV records only."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from functools import partial

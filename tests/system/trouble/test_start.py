@@ -1,7 +1,5 @@
 """Startup and shutdown of a daemon. A start that fails prints the reason in one line."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

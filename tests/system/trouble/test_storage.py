@@ -1,7 +1,5 @@
 """Disks that are full, and directories that were copied, damaged or restored."""
 
-from __future__ import annotations
-
 import os
 import resource
 import shutil

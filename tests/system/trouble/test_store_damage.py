@@ -1,7 +1,5 @@
 """A damaged database is found and rebuilt, and no acknowledged event that is readable is lost."""
 
-from __future__ import annotations
-
 import queue
 import sqlite3
 from collections.abc import Callable

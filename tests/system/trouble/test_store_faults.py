@@ -1,7 +1,5 @@
 """Durability of the store under faults, with real files, real processes and full disks."""
 
-from __future__ import annotations
-
 import fcntl
 import queue
 import resource
@@ -90,7 +88,7 @@ class Node:
             self.store, self.state = SqliteStore.open(
                 self.data_dir, wall_ms=wall_ms, on_fact=self.facts.put
             )
-        except (ConfigError, StorageError):
+        except ConfigError, StorageError:
             self.data_dir.close()
             raise
 

@@ -1,7 +1,5 @@
 """The notifications that a daemon sends to a service manager (sd_notify)."""
 
-from __future__ import annotations
-
 import signal
 import socket
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Peers with another cookie, cluster or wire version, and malformed input."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

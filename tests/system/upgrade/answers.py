@@ -1,7 +1,5 @@
 """Compares two responses of parkingd-ctl in the parts that programs may rely on."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Mapping
 from typing import Any, Final, NamedTuple

@@ -1,7 +1,5 @@
 """What the previous release had, and this version lacks on purpose. The changelog names each."""
 
-from __future__ import annotations
-
 from typing import Final
 
 _EVENT_TYPES: Final = ("capacity", "transfer", "replica_fenced")

@@ -1,7 +1,5 @@
 """A session that uses every command of the previous release."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Each released version in turn."""
 
-from __future__ import annotations
-
 import sys
 import zlib
 

@@ -1,7 +1,5 @@
 """The parkingd-ctl of any version, and the input of its commands."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from typing import Final

@@ -5,8 +5,6 @@ JSON array of the words of one command; a line of standard output is the JSON ar
 status, its output and its errors.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import sys

@@ -1,7 +1,5 @@
 """Describes the interface of the version that this interpreter imports; as a script, in JSON."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 

@@ -8,8 +8,6 @@ While a release is being made, it has no commit yet, so the working tree writes 
 is the previous release, a second run records its responses to all commands.
 """
 
-from __future__ import annotations
-
 import gzip
 import json
 import shlex

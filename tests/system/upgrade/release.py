@@ -1,12 +1,10 @@
 """The released versions of parkingd, each installed from its commit beside the working tree."""
 
-from __future__ import annotations
-
 import fcntl
 import subprocess
 import tarfile
-from io import BytesIO
 import venv
+from io import BytesIO
 from pathlib import Path
 from typing import Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """One car park of each kind, as the commands that make it. Version 0.4.0 knows all of them."""
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, LOOP_OUT, PLATES, UNREAD, unlike_plates

@@ -1,7 +1,5 @@
 """The benchmark counts calls, starts the right version, and compares two of them fairly."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

@@ -1,7 +1,5 @@
 """Bookings beside the previous release, and as version 0.6.0 has stored them."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.polling import until

@@ -1,7 +1,5 @@
 """Checksums beside the previous release."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.harness import agree

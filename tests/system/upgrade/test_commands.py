@@ -5,8 +5,6 @@ every JSON object, error codes, and table columns. A newer version may only add 
 `make_samples` has recorded it in ``tests/support/golden/commands.json``.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """After a downgrade, the previous release reads the database correctly."""
 
-from __future__ import annotations
-
 import shlex
 from pathlib import Path
 

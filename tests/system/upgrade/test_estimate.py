@@ -1,7 +1,5 @@
 """The estimate learns from what version 0.4.0 has stored, and runs beside the previous release."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.counted_lot import unlike_plates

@@ -3,8 +3,6 @@
 Both versions describe themselves. `test_commands` compares the responses of the commands.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

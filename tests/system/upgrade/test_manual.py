@@ -4,8 +4,6 @@ The installers and the daemons are real. The machines are temporary roots, so sy
 are stand-ins, and the car park has no shared address.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Two separately founded lots, one of a release and one of this version, merge."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.harness import COMMAND, Cluster

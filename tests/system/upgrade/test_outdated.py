@@ -1,7 +1,5 @@
 """The releases that are too old to run beside this version, and their upgrade."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.levels import OLDEST_READER

@@ -1,7 +1,5 @@
 """A password that is changed at this version, beside a node of the previous release."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.office_client import PASSWORD, Page, signed_in

@@ -1,7 +1,5 @@
 """Version 0.1.0 normalises plates in non-Latin scripts differently. Its cars are still found."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.harness import Cluster, Daemon

@@ -1,7 +1,5 @@
 """A rolling upgrade and downgrade while cars enter and leave."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Sequence
 

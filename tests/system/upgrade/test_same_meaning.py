@@ -3,8 +3,6 @@
 A difference needs a line in the changelog, and an exception here that names it.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 import time

@@ -1,7 +1,5 @@
 """A record with a seal of version 0.1.0 reaches a blank node, because its checksum covers it."""
 
-from __future__ import annotations
-
 import sys
 
 import pytest

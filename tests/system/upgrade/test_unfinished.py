@@ -1,7 +1,5 @@
 """A car park in which one machine has missed the upgrade to the previous release."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.harness import agree

@@ -1,8 +1,6 @@
 """Reports and sentences cross between this version and the previous release, in both directions.
 This file goes with `parkingd.protocol.wire.previous_release`."""
 
-from __future__ import annotations
-
 import json
 import ssl
 

@@ -1,7 +1,5 @@
 """The ops port of real daemons: what a probe, a scrape and a person see."""
 
-from __future__ import annotations
-
 import resource
 import signal
 import socket

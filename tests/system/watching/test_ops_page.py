@@ -1,7 +1,5 @@
 """The page for browsers on the ops port of real daemons, and the documents that it reads."""
 
-from __future__ import annotations
-
 import re
 
 from tests.support.harness import Cluster

@@ -1,7 +1,5 @@
 """A node that runs in a terminal whose output is paused."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 

@@ -1,7 +1,5 @@
 """The dashboard end to end: a real daemon, a real terminal, and a shell with job control."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

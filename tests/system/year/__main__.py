@@ -5,8 +5,6 @@ cid records a few cars while it is cut off, and is then away for 150 days. At th
 lose their power. All have the API and the office on.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import shutil

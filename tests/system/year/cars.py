@@ -6,8 +6,6 @@ before all entries, so the peak of each day is known exactly. A day has a few *s
 with a rush. No car passes twice in one step, so its requests may arrive in any order.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from dataclasses import dataclass
 from random import Random

@@ -1,7 +1,5 @@
 """Compares the nodes with the model, and the months with each other. A check yields its faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from typing import Final, NamedTuple

@@ -8,8 +8,6 @@ the boot id is `WITH_TIMERS`.
     python -m tests.system.year.clock FILE BOOT_ID ARGUMENT...
 """
 
-from __future__ import annotations
-
 import mmap
 import sys
 import time

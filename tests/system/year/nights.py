@@ -5,8 +5,6 @@ if the replica ids, a car's commit or the idle messages grow after the tenth nig
 ``--early-cars`` each node gets a car before the next one starts, so only the commit must not grow.
 """
 
-from __future__ import annotations
-
 import argparse
 import time
 from random import Random

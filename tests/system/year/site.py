@@ -1,7 +1,5 @@
 """Three daemons on leaping clocks: requests, restarts and measurements."""
 
-from __future__ import annotations
-
 import signal
 import sqlite3
 import time

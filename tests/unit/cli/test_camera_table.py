@@ -1,7 +1,5 @@
 """How `cameras` and `cameras show` look in a terminal."""
 
-from __future__ import annotations
-
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.render import as_table
 from parkingd.formats.documents.document_values import Document, envelope

@@ -1,7 +1,5 @@
 """One line in the daemon's terminal for each car."""
 
-from __future__ import annotations
-
 import logging
 import time
 

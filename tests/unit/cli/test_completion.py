@@ -1,7 +1,5 @@
 """The completion scripts, run in the real shells. Each input is completed with a single TAB."""
 
-from __future__ import annotations
-
 import os
 import pty
 import select

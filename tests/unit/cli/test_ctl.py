@@ -1,7 +1,5 @@
 """parkingd-ctl against a real control server: its JSON, exit statuses and messages."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

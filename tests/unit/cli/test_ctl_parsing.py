@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.commands.ctl_commands import parse_condition, parse_dot, parse_fence

@@ -1,7 +1,5 @@
 """CA files, and the line that `devices test` proposes."""
 
-from __future__ import annotations
-
 import tomllib
 
 import pytest

@@ -1,7 +1,5 @@
 """The three forms of a duration."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.text.durations import format_age, format_interval, format_length

@@ -1,7 +1,5 @@
 """The help of both programs: examples come first and work, and every flag states its default."""
 
-from __future__ import annotations
-
 import argparse
 import re
 

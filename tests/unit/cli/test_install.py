@@ -1,7 +1,5 @@
 """The parts of `parkingd install` that need no systemd. `tests/system/deploy` runs it."""
 
-from __future__ import annotations
-
 import io
 import shlex
 import sys

@@ -1,7 +1,5 @@
 """`watch` and `log` against a fake daemon that has only a journal."""
 
-from __future__ import annotations
-
 import csv
 import io
 import json

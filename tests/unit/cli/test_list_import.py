@@ -1,7 +1,5 @@
 """The requests of `list import` at a scripted node, and what the command prints."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

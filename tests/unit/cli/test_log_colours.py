@@ -1,7 +1,5 @@
 """The colours of the log in a terminal."""
 
-from __future__ import annotations
-
 import io
 import logging
 

@@ -1,7 +1,5 @@
 """The priorities that journald reads from the lines of the log."""
 
-from __future__ import annotations
-
 import logging
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Common mistakes on the command line and in the file get a hint, and repeat no secret."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

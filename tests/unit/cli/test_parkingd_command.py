@@ -1,7 +1,5 @@
 """The `parkingd` command: its checks, errors and help, and its log format."""
 
-from __future__ import annotations
-
 import io
 import json
 import logging
@@ -9,7 +7,6 @@ import os
 import subprocess
 import sys
 import tomllib
-import types
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -49,9 +46,7 @@ def daemon(monkeypatch: pytest.MonkeyPatch) -> Callable[[Run], None]:
     """Replace the daemon with a stub."""
 
     def replace(run: Run) -> None:
-        stand_in = types.ModuleType("parkingd.daemon.daemon")
-        stand_in.run_daemon = lambda config, *_: run(config)  # type: ignore[attr-defined]
-        monkeypatch.setitem(sys.modules, "parkingd.daemon.daemon", stand_in)
+        monkeypatch.setattr("parkingd.cli.parkingd.run_daemon", lambda config, *_: run(config))
 
     return replace
 

@@ -1,7 +1,5 @@
 """The daemon's queued output with a blocked reader, tested in subprocesses."""
 
-from __future__ import annotations
-
 import io
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The decisions of `parkingd install` about another car park, with stand-ins for the nodes."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace

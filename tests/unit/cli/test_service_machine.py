@@ -1,7 +1,5 @@
 """What the programs say on a machine with the service. `tests/system/deploy` runs a real one."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from types import SimpleNamespace

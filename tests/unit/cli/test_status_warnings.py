@@ -1,7 +1,5 @@
 """The warnings that `status` writes below its table."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.grammar.commands import parser_of

@@ -1,7 +1,5 @@
 """Warnings have a colour that can be read on white and on black."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.text.render import in_colour

@@ -1,7 +1,5 @@
 """A timeout covers the whole call, and a call that has ended is not sent afterwards."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 from collections.abc import Iterator

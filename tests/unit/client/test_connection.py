@@ -1,7 +1,5 @@
 """A client's connection, tested against a daemon that the test drives step by step."""
 
-from __future__ import annotations
-
 import os
 import select
 import socket

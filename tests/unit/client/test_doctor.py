@@ -1,7 +1,5 @@
 """The checks of `doctor` that need no daemon."""
 
-from __future__ import annotations
-
 import socket
 from typing import Any
 

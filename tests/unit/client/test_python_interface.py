@@ -1,7 +1,5 @@
 """`parkingd.connect`: result objects, exceptions, and retries across daemon restarts."""
 
-from __future__ import annotations
-
 import asyncio
 import dataclasses
 import pickle

@@ -1,7 +1,5 @@
 """The procedure `report`, against scripted answers."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.client.control.client import CODE_TIMED_OUT, Trouble, timed_out

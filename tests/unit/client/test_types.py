@@ -1,7 +1,5 @@
 """The types of the Python interface say what the daemon accepts and returns."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 from parkingd.client.answers import event_of

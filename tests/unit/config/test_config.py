@@ -1,7 +1,5 @@
 """The configuration layers and their error messages."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Which address people are shown."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.config import load_config

@@ -1,7 +1,5 @@
 """Pictures: found in any body, bounded, and shown only with their own car."""
 
-from __future__ import annotations
-
 import asyncio
 from base64 import b64encode, encodebytes
 from random import Random

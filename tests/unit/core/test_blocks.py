@@ -1,7 +1,5 @@
 """Which blocks a flag's word leaves alone, and which periods lie beneath them."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.blocks import beneath, protected

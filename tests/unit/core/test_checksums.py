@@ -1,7 +1,5 @@
 """The checksums are part of the wire protocol: their values are fixed, and cover every field."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.canonical import METADATA_FIELDS

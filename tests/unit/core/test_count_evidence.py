@@ -1,7 +1,5 @@
 """The tombstones and the exits that the estimate works with."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.stays import Stays

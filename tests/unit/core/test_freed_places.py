@@ -1,7 +1,5 @@
 """The sharing of unexplained exits, against a search of all assignments."""
 
-from __future__ import annotations
-
 from itertools import permutations
 from random import Random
 

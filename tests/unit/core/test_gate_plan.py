@@ -4,8 +4,6 @@ The rules are those of docs/internals/membership.md#gates. The plan is a pure fu
 stated for all assignments and all sets of live nodes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass

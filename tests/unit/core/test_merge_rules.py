@@ -3,8 +3,6 @@
 `tests/sim/properties/test_merge_orders.py` plays every situation of `EXPECTED`.
 """
 
-from __future__ import annotations
-
 from itertools import combinations, product
 from random import Random
 

@@ -1,7 +1,5 @@
 """When a car came back after an exit that a wrong clock has dated."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.restamping import next_visit

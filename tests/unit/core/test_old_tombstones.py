@@ -5,8 +5,6 @@ E0@A is an entry at A, X1@B an exit at B. The simulator rarely reaches them, bec
 the errors, so each is written down here.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.old_tombstones import hidden_by

@@ -1,7 +1,5 @@
 """Which booking and which source of a block a written period has."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, Ticket, attributed, written

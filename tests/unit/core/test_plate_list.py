@@ -1,7 +1,5 @@
 """Which entries of the list apply to a car or a holder, and what an erasure does to them."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key, erasure_register

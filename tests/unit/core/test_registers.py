@@ -1,7 +1,5 @@
 """The settings of a lot: clamping of replicated values, and the hysteresis of its states."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The seals of version 0.1.0: which dots are void, and what the state does with them."""
 
-from __future__ import annotations
-
 from parkingd.core.events.kinds import Event, Removal, Seal
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms

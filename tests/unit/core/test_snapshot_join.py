@@ -1,7 +1,5 @@
 """The causal join of a snapshot: traces in which a simpler transfer would resurrect stays."""
 
-from __future__ import annotations
-
 from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.kinds import Removal, Setting, Unknown
 from parkingd.core.time.causal import CausalContext

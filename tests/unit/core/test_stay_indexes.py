@@ -1,7 +1,5 @@
 """The lookups of stays by plate and by cause, and the effects that removed records leave."""
 
-from __future__ import annotations
-
 from parkingd.core.cars.old_tombstones import oldest_tombstones
 from parkingd.core.cars.stay_table import STALE_ORDER_ENTRIES_MAX
 from parkingd.core.cars.stays import Stays

@@ -4,8 +4,6 @@ The rules are those of docs/internals/cars.md#stays-and-tombstones. ``a -> b`` i
 site doing both, ``a || b`` as two sites that exchange events afterwards.
 """
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

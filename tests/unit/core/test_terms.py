@@ -1,7 +1,5 @@
 """The days and hours of a known plate, and local time from a stored zone."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from datetime import datetime, timedelta

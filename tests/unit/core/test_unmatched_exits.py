@@ -1,7 +1,5 @@
 """Which exits have no stay, and which car may have left by one, on bare replicas."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.unmatched import (

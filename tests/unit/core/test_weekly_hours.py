@@ -1,7 +1,5 @@
 """The texts and the registers of weekly hours with several rows, and of holidays."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 from random import Random
 

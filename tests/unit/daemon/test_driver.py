@@ -1,7 +1,5 @@
 """The driver of a real node, with a fake clock, a fake event loop and mocks of the adapters."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The reply to `forget` waits for the journal. The store and the event loop are stand-ins."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """The execution of effects, with stand-ins for the adapters."""
 
-from __future__ import annotations
-
 from functools import partial
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """Daemon shutdown: real signals to this process, and failing tasks, callbacks and threads."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import signal

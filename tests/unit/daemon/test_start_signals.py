@@ -1,7 +1,5 @@
 """A signal is not lost between two start attempts."""
 
-from __future__ import annotations
-
 import asyncio
 import signal
 

@@ -1,7 +1,5 @@
 """Startup errors: transient ones are retried, and permanent ones end the start."""
 
-from __future__ import annotations
-
 import errno
 import os
 import sqlite3

@@ -1,7 +1,5 @@
 """One delivery by the real worker process, to real servers on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import re

@@ -1,8 +1,6 @@
 """A connection that fails closes its descriptors itself, because the daemon rarely collects
 garbage. The tests also keep each error, whose traceback refers to the objects of its attempt."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import os

@@ -1,7 +1,5 @@
 """The sealing of passwords, and what the adapters of a daemon get."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The parts of the MQTT adapter that need no broker. `tests/system/mqtt` has the others."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """How the messages of one camera become requests and contacts."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from unittest.mock import Mock

@@ -1,7 +1,5 @@
 """The publisher of MQTT states, with a scripted node and broker."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 from parkingd.devices.mqtt.link import Received

@@ -1,7 +1,5 @@
 """How soon a node connects to its broker again."""
 
-from __future__ import annotations
-
 from unittest.mock import Mock
 
 import pytest

@@ -1,7 +1,5 @@
 """A broker that refuses an optional topic still delivers the others."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from socketserver import StreamRequestHandler, TCPServer
 from threading import Thread

@@ -1,7 +1,5 @@
 """Every kind of JSON document, field by field."""
 
-from __future__ import annotations
-
 from dataclasses import make_dataclass, replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The codes of sentences reach clients, and disclose nothing more than the sentences."""
 
-from __future__ import annotations
-
 import copy
 import json
 

@@ -1,7 +1,5 @@
 """The counts of `report`, by hour and by day."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """What follows the car park's time zone, and what keeps the machine's."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from datetime import UTC, datetime

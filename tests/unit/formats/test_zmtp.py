@@ -1,7 +1,5 @@
 """The control socket's ZMTP framing. The tests of server and client try it against libzmq."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from random import Random
 

@@ -1,7 +1,5 @@
 """When a node has background work, and which of it may not rest."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.count import view

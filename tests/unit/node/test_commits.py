@@ -1,7 +1,5 @@
 """A node commits once for each car. Other work waits for a commit that happens anyway."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator.queries import warning_monitor

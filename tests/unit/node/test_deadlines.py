@@ -1,7 +1,5 @@
 """A waiting request is answered by its deadline, even if no heartbeat is due before that."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.access_commands import AddToken, RemoveToken

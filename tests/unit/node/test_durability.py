@@ -1,7 +1,5 @@
 """Durability: a local event is exposed to no peer or client before its commit."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.routing import delegation

@@ -1,7 +1,5 @@
 """Scripted reproductions of bugs that the simulator found. `tests.sim.corpus` has the seeds."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

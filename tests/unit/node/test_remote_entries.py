@@ -1,7 +1,5 @@
 """What a node does when it receives the entries of another node."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import ReadLot, SetRule

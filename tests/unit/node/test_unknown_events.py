@@ -4,8 +4,6 @@ The later version is this one with one more kind of event. `mint_later` records 
 node that does not know the kind; `upgrade` restarts a node with support for it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

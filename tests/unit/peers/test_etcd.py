@@ -1,7 +1,5 @@
 """The agreed log as etcd transactions, and the ways in which a request can fail."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Iterator

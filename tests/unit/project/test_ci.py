@@ -1,7 +1,5 @@
 """The gate and the search: together they run every test, and the gate is deterministic."""
 
-from __future__ import annotations
-
 import configparser
 import importlib
 import json

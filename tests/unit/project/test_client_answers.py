@@ -1,7 +1,5 @@
 """The generated classes of `parkingd.client.answers`, and the released interface that they keep."""
 
-from __future__ import annotations
-
 from tests.support.sample_documents import Survey
 from tools.docs.client_answers import classes
 

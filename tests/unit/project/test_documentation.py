@@ -1,7 +1,5 @@
 """The manual matches the program: commands, flags, variables, files, modules and tests."""
 
-from __future__ import annotations
-
 import configparser
 import os
 import re

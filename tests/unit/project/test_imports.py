@@ -1,7 +1,5 @@
 """Code that several test files share has a module of its own."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every command and option of parkingd-ctl has a counterpart over HTTP and in Python."""
 
-from __future__ import annotations
-
 import inspect
 import re
 

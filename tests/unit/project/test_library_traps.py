@@ -1,7 +1,5 @@
 """The source avoids the calls of the standard library that fail only on some machines."""
 
-from __future__ import annotations
-
 import re
 
 from tests import ROOT

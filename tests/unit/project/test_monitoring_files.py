@@ -1,7 +1,5 @@
 """The dashboard, the alerts and their page name metrics and labels that exist, and no others."""
 
-from __future__ import annotations
-
 import json
 import re
 from html import unescape

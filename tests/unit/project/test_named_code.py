@@ -1,7 +1,5 @@
 """The functions, classes and modules that the manual and the docstrings name exist."""
 
-from __future__ import annotations
-
 import re
 import sys
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The office page names only what the node has, and never turns text into markup."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator, Mapping

@@ -4,8 +4,6 @@ A record is a named tuple, which also allows indexes and `len`. The check recogn
 annotation or by its variable's name.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

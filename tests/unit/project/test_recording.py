@@ -1,7 +1,5 @@
 """The README's recording shows the README's steps, in a form that GitHub plays."""
 
-from __future__ import annotations
-
 import re
 from xml.etree import ElementTree
 

@@ -1,7 +1,5 @@
 """The tour names code that exists and that a node runs, and it states the length of that code."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The package defines nothing that only tests use."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 The commands and methods run against a control server that records each verb and rejects most.
 """
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 import shlex
@@ -110,7 +108,7 @@ def _calls() -> Iterator[tuple[str, tuple[object, ...], dict[str, object]]]:
         if not name.startswith("_") and name not in ("set", "wait", "close"):
             _, *parameters = inspect.signature(method).parameters.values()
             required = [each for each in parameters if each.default is each.empty]
-            values = (by_name.get(p.name, 1 if p.annotation == "int" else "A1") for p in required)
+            values = (by_name.get(p.name, 1 if p.annotation is int else "A1") for p in required)
             yield name, tuple(values), {}
 
 

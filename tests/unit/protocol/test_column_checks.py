@@ -1,7 +1,5 @@
 """A check of a column accepts exactly what the check of each value accepts."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.ids import REPLICA_MAX

@@ -1,7 +1,5 @@
 """`frozen` behaves like the decorator of the standard library."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 from dataclasses import FrozenInstanceError, dataclass, field, replace

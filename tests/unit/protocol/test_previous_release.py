@@ -1,7 +1,5 @@
 """The translation to and from the previous release. This file goes with `previous_release`."""
 
-from __future__ import annotations
-
 import msgpack
 import pytest
 

@@ -1,7 +1,5 @@
 """The readers that recognise the meaning of a removal."""
 
-from __future__ import annotations
-
 from parkingd.protocol.values.removals import closing, correcting_reading
 from tests.support.scripted import Stage
 

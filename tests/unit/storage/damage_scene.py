@@ -1,7 +1,5 @@
 """A scripted pair of nodes, one of which has its data in a real database that a test can damage."""
 
-from __future__ import annotations
-
 import queue
 import shutil
 from collections import defaultdict

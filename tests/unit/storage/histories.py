@@ -1,7 +1,5 @@
 """Writes and reads histories, and copies one into another as two nodes do."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.values.past import Compare, ListChanges, ReadPage, ReadPast, TakePage

@@ -1,7 +1,5 @@
 """A backup is synced in small steps, during which the store serves everything else."""
 
-from __future__ import annotations
-
 import os
 import queue
 import random

@@ -1,7 +1,5 @@
 """The quarter-hour counts: they match the journal, and outlive its lines."""
 
-from __future__ import annotations
-
 import queue
 import random
 import sqlite3

@@ -1,7 +1,5 @@
 """Batches that no client waits for are delayed by a few milliseconds, and keep their order."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 

@@ -1,7 +1,5 @@
 """The schedule and the retention of daily backups, with a given clock and a stand-in store."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 import threading

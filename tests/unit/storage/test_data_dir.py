@@ -1,7 +1,5 @@
 """The identity of a data directory, its lock, and the detection of copies."""
 
-from __future__ import annotations
-
 import fcntl
 import json
 import os

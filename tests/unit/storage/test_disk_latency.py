@@ -1,7 +1,5 @@
 """When a disk counts as slow."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.storage.disk.latency import DiskLatency

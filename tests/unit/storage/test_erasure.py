@@ -1,7 +1,5 @@
 """An erased plate leaves no trace in the bytes of the database."""
 
-from __future__ import annotations
-
 import os
 import queue
 import random

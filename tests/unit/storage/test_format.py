@@ -1,7 +1,5 @@
 """An opened database has the newest format."""
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The journal on real files: lines are read back as written, and old lines expire."""
 
-from __future__ import annotations
-
 import queue
 import sqlite3
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Journal reads: from memory, from disk, and by long polling."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 from collections.abc import Callable, Coroutine

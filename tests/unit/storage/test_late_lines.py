@@ -1,8 +1,6 @@
 """A node returns after more than the retention period, and gets lines for only some of the events.
 The others reach it in a snapshot."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

@@ -1,7 +1,5 @@
 """The memory that the rows of a database take while a node starts."""
 
-from __future__ import annotations
-
 import gc
 import tracemalloc
 from contextlib import closing

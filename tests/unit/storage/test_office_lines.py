@@ -1,7 +1,5 @@
 """The journal's part of the office: the search for plates, and the latest lines."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

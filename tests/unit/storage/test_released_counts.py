@@ -3,8 +3,6 @@
 A report computes peaks backwards from the cars inside, so the changes must add up to these cars.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

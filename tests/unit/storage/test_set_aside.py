@@ -1,7 +1,5 @@
 """An erasure deletes the files that were set aside, unless one may be the only copy of a car."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

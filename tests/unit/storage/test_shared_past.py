@@ -1,7 +1,5 @@
 """Copies, verdicts and anchors, on histories in memory and in files."""
 
-from __future__ import annotations
-
 import sqlite3
 from contextlib import closing
 from itertools import permutations

@@ -1,7 +1,5 @@
 """The storage contract, checked against both the SQLite store and the simulator's disk."""
 
-from __future__ import annotations
-
 import queue
 import random
 import shutil

@@ -1,7 +1,5 @@
 """An erasure is carried out in steps after its commit, and no reader sees its plate meanwhile."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from itertools import islice

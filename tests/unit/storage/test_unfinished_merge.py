@@ -1,7 +1,5 @@
 """Which cars of an unfinished merge are recorded again. `test_stored_by_010` has a real one."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.records import Stay, stay_cause

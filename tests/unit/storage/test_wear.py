@@ -1,7 +1,5 @@
 """What the store writes, counted as commits in its WAL, and the two page sizes."""
 
-from __future__ import annotations
-
 import queue
 import sqlite3
 from collections.abc import Iterator

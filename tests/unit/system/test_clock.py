@@ -1,7 +1,5 @@
 """What the files of the system say about its wall clock."""
 
-from __future__ import annotations
-
 import time
 
 import pytest

@@ -1,7 +1,5 @@
 """The sd_notify messages of the daemon, on a real datagram socket."""
 
-from __future__ import annotations
-
 import logging
 import os
 import secrets

@@ -1,7 +1,5 @@
 """The fuzz targets work without the fuzzer: on their seeds, and on the inputs that once failed."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 

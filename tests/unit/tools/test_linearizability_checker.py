@@ -1,7 +1,5 @@
 """The linearizability checker accepts valid histories and rejects others."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

@@ -1,7 +1,5 @@
 """The checker of the seeded runs on real daemons: what it reports and what it leaves undecided."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.system.net.mixture.checker import Reading, check, is_certain

@@ -1,7 +1,5 @@
 """The polling helper with which all other tests wait."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,8 +1,6 @@
 """What the readers send, and when: Frigate at the entrance, Plate Recognizer at the side entrance,
 and a Hikvision at the exit and at the street entrance. The side and street entrances read tags."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from datetime import UTC, datetime

@@ -18,8 +18,6 @@ These messages are *needed*:
 No message may blame a relay that works, or repeat a title for one cause.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence

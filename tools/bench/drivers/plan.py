@@ -16,15 +16,13 @@ dismisses each of its drivers who leaves without a pulse.
 The timers of the alarm run in real time, so a `Schedule` has only the eventful stretches of a day.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Mapping
 from enum import Enum, auto
 from itertools import islice
 from random import Random
 from string import ascii_uppercase
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from tests.sim.month.traffic import misread
 
@@ -97,8 +95,6 @@ _MISREAD_KINDS: Final = (
     *(_Kind.MISREAD, _Kind.MISREAD_WITH_CANDIDATE, _Kind.MISREAD_BESIDE_TRAFFIC),
     *_TAG_KINDS,
 )
-
-_T = TypeVar("_T")
 
 
 class Trouble(Enum):
@@ -358,7 +354,7 @@ def _meets_outage(schedule: Schedule, driver: Driver) -> bool:
     return any(it.is_active(driver.at_s) for it in outages)
 
 
-def _dealt(rng: Random, weights: Mapping[_T, int]) -> Iterator[_T]:
+def _dealt[T](rng: Random, weights: Mapping[T, int]) -> Iterator[T]:
     """Values from a shuffled deck, so that even a short day has the given shares."""
     deck = [value for value, count in weights.items() for _ in range(count)]
     while True:

@@ -1,7 +1,5 @@
 """The row ``drivers``: plays the day on real daemons, in real time."""
 
-from __future__ import annotations
-
 import shutil
 import time
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """The web servers that the nodes call: the relays and the recipient. Times are monotonic."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Each daemon has its data on a file system of its own, so that ``fsfreeze`` can s
 receives the notifications.
 """
 
-from __future__ import annotations
-
 import signal
 from contextlib import ExitStack, closing, suppress
 from http.client import HTTPConnection, HTTPException

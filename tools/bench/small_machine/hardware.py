@@ -1,7 +1,5 @@
 """Imitates a small machine with cgroup v1: a CPU quota, and ext4 on a throttled loop device."""
 
-from __future__ import annotations
-
 import os
 import time
 import uuid

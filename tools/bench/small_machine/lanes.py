@@ -1,7 +1,5 @@
 """The drivers at one entrance, whose camera posts to the shared address."""
 
-from __future__ import annotations
-
 import secrets
 import threading
 import time

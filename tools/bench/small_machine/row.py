@@ -1,7 +1,5 @@
 """The row ``smallmachine``: cars come steadily while the nodes do their own work."""
 
-from __future__ import annotations
-
 import math
 import shutil
 import time

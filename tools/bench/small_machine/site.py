@@ -1,7 +1,5 @@
 """Two small machines behind keepalived, with a month of cars, and an entrance for each."""
 
-from __future__ import annotations
-
 import random
 import secrets
 import sqlite3

@@ -1,7 +1,5 @@
 """The warnings that say that the count may be wrong."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

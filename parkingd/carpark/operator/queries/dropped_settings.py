@@ -4,8 +4,6 @@ A merge stores the dropped values in the reason of an ordinary setting (`merge_n
 node shows the same warning, until an operator changes that setting or a day has passed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

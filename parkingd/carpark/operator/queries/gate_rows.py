@@ -1,7 +1,5 @@
 """The rows of the `gates` table, and the warnings about gates."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

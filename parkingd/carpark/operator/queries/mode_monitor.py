@@ -7,8 +7,6 @@ different timetables write different lines. A node that was down writes the line
 missed, back to the last change of the gate's registers.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import product
 from typing import Final

@@ -7,8 +7,6 @@ The search scans every plate inside, one slice per turn of the event loop, and y
 meanwhile. So it never delays heartbeats, however many cars are inside.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

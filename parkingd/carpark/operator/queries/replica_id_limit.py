@@ -1,7 +1,5 @@
 """Warns when the replicated state is about to reach its limit of replica ids."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Final
 

@@ -13,8 +13,6 @@ A site collects hundreds of replica ids over the years. Only the present id of e
 separately; all other ids are summed up as `OLD_IDS`.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass

@@ -5,8 +5,6 @@ see `core.lot.roster`. These figures come from the same vectors. A replica that 
 vector to this process holds back everything.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 
 from parkingd.core.cars.stay_table import find_by_dot

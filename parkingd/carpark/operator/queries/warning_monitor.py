@@ -9,8 +9,6 @@ the part that raised it has done so.
 Once a minute the monitor also expires the journal lines that are past their retention.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

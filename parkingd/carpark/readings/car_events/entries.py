@@ -4,8 +4,6 @@ An entry or exit that is reported later, by an import or an operator, is backdat
 before the car's last exit thus does not revive the car, and an exit ends no later stay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from parkingd.carpark.readings.car_events.plate_keys import other_keys

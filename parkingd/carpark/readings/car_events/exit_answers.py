@@ -1,7 +1,5 @@
 """The responses that describe an exit which is already recorded."""
 
-from __future__ import annotations
-
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,

@@ -5,8 +5,6 @@ A manual count is stored as its *difference* from the number of recorded cars: s
 `count likely` derives its number from the manual count itself.
 """
 
-from __future__ import annotations
-
 from parkingd.carpark.readings.car_events.legs import derived_id
 from parkingd.core.events.kinds import Removal, Setting
 from parkingd.core.events.records import Stay

@@ -1,7 +1,5 @@
 """Idempotency: a request id takes effect once, and a retry gets the original result."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.erased import erased_key

@@ -8,8 +8,6 @@ may withdraw it at once. If the leg had ended a stay, that stay is restored, als
 request id.
 """
 
-from __future__ import annotations
-
 from hashlib import blake2b
 from typing import Final, NamedTuple
 

@@ -8,8 +8,6 @@ plates that a reading is like, and so does the journal.
 The unknown character of a partial reading (`partial_key`) is compared like a wrong one.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

@@ -12,8 +12,6 @@ on every disk and in snapshots, and nodes that get the same message at once reco
   - The id of each message is remembered, and each revision that is greater than the last.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from enum import Enum, auto
 from functools import partial

@@ -5,8 +5,6 @@ A key is derived from the text alone, but one plate can have several keys for tw
 or without its region. A request therefore looks the car up under each possible key.
 """
 
-from __future__ import annotations
-
 from parkingd.core.cars.stays import Stays
 from parkingd.core.plates.normalization import (
     UNREAD_WORDS,

@@ -9,8 +9,6 @@ is closed, although the car has not left.
 So the removal of a merge names its successor, in a note: see `removals.merge`.
 """
 
-from __future__ import annotations
-
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.records import (
     NOTE_PREFIX,

@@ -4,8 +4,6 @@ calamine knows neither number formats nor fonts, and reports an error as an empt
 for each file type collects these facts.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple

@@ -4,8 +4,6 @@ A format can be part of a plate or a tag: ``0000000000`` adds zeros, and ``"AB "
 format of a quantity, with decimals, thousands or a currency, says nothing that a list needs.
 """
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from typing import Final

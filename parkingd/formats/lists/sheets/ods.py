@@ -3,8 +3,6 @@
 Beside its value, each cell has the text that was shown, so no format needs to be interpreted.
 """
 
-from __future__ import annotations
-
 from itertools import product
 from typing import Final
 from xml.etree.ElementTree import Element, iterparse

@@ -9,8 +9,6 @@ The arguments are the limits: bytes of memory and seconds of CPU. Each line of t
 cause.
 """
 
-from __future__ import annotations
-
 import io
 import json
 import resource
@@ -33,6 +31,7 @@ from parkingd.formats.lists.sheets.appearance import Appearance, MergedRange
 from parkingd.formats.lists.sheets.ods import OdsFile
 from parkingd.formats.lists.sheets.rows import HIDDEN_SHEET, UNSEEN_FORMATS, SheetRow, shown_rows
 from parkingd.formats.lists.sheets.xlsx import XlsxFile
+lazy from parkingd.formats.lists.sheets.xls import XlsFile
 
 
 def _limit(kind: int, value: int) -> None:
@@ -43,8 +42,6 @@ def _limit(kind: int, value: int) -> None:
 
 def _opened(content: bytes) -> Callable[[str], Appearance]:
     if not content.startswith(b"PK"):
-        from parkingd.formats.lists.sheets.xls import XlsFile  # noqa: PLC0415 - slow, and rare
-
         return XlsFile(content).appearance
     archive = ZipFile(io.BytesIO(content))
     return (
@@ -58,7 +55,7 @@ def _appearances(content: bytes, names: list[str]) -> dict[str, Appearance]:
     try:
         appearance_of = _opened(content)
         return {name: appearance_of(name) for name in names}
-    except (MemoryError, ImportError):
+    except MemoryError, ImportError:
         raise
     except Exception:  # noqa: BLE001 - xlrd raises any kind; the user gets a warning
         return {}

@@ -1,7 +1,5 @@
 """Combines the values of a sheet and its appearance into rows of text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, datetime, time
 from itertools import zip_longest

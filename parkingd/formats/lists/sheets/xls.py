@@ -1,7 +1,5 @@
 """The appearance of the sheets in an .xls file, read by xlrd."""
 
-from __future__ import annotations
-
 import io
 
 import xlrd

@@ -1,7 +1,5 @@
 """The appearance of the sheets in an .xlsx file (ECMA-376, part 1, chapter 18)."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Iterator

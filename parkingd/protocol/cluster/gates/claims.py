@@ -6,8 +6,6 @@ have not arrived yet (`unseen_claims`), and which gates two nodes have served at
 `ownership` acts on this view. The rules are in docs/internals/membership.md#gates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ Each stall of a gate's owner makes a driver wait for a takeover. If the gate ret
 stall, the next stall would make the next driver wait.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 SAME_STALL_MS: Final = 2_000

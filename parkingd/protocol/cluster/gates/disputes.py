@@ -6,8 +6,6 @@ while another node claimed its gate. A third node may see none of these. So each
 announces the dispute in its heartbeats for `ANNOUNCE_MS`. Receivers do not forward it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final

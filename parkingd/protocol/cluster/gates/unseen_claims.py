@@ -10,8 +10,6 @@ sources reveal that a greater claim exists:
                  even if that token's claim was lost with a disk
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final

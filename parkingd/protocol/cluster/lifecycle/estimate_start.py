@@ -1,7 +1,5 @@
 """The events with which a lot starts to estimate its count: see `hand_count.ESTIMATING`."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.kinds import Setting

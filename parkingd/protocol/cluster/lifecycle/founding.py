@@ -9,8 +9,6 @@ Two lots merge like the two sides of a healed partition: no node stops, no repli
 no event is recorded again. Both sides continue under the smaller lot id, which is the older one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from parkingd.core.events.kinds import Found, Join, Setting

@@ -5,8 +5,6 @@ so a node whose loop hangs sends none. In a large cluster, most heartbeats witho
 only a few members: see `heartbeat_thinning`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final, NamedTuple
 

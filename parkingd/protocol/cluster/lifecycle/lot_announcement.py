@@ -1,7 +1,5 @@
 """Tells the members when this node has a new lot, and again when its founding is on disk."""
 
-from __future__ import annotations
-
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.membership.peering import Peering

@@ -16,8 +16,6 @@ may merge at once, and each node decides from what it has received. The nodes th
 proposal write it again, and no node gives it up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 

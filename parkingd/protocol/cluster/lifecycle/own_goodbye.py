@@ -4,8 +4,6 @@ With its goodbye a node hands its share of the free spaces to the members that s
 until `fair_shares` has obtained a new one. See `core.lot.goodbyes` for the register.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.core.lot.goodbyes import goodbye_setting

@@ -1,7 +1,5 @@
 """Records this node's feature level in the lot metadata: see `core.lot.levels`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.core.count.inherited_rules import lacks_horizon

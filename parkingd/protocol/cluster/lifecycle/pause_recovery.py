@@ -6,8 +6,6 @@ to date. Overdue timers and queued messages arrive in any order, so whichever me
 called first detects the pause.
 """
 
-from __future__ import annotations
-
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.cluster.gates.ownership import GateOwnership

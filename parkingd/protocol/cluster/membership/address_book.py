@@ -12,8 +12,6 @@ The book also shows that a member has returned after its goodbye: see `NodeConte
 The addresses are only hints: an unreadable value is dropped, and discovery finds the members.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Final

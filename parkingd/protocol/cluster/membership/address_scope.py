@@ -5,8 +5,6 @@ names a network adapter of the sender. The receiver translates them, because onl
 at which address it reaches that machine.
 """
 
-from __future__ import annotations
-
 from parkingd.protocol.wire.messages import is_loopback
 
 

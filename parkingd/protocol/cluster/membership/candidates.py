@@ -6,8 +6,6 @@ candidate is queued until it can replace an incompatible node, or an address tha
 `TURN_HELLOS` hellos. When a member falls silent, hellos to its address resume.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import Final

@@ -13,8 +13,6 @@ So heartbeats, events and requests flow in both directions, and the failure dete
 of its own. Both nodes warn if this lasts, unless the member is configured to only dial out.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 

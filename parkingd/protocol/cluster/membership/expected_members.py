@@ -15,8 +15,6 @@ An awaited member is *missing*, which is a warning, once no node has heard it fo
 for `STOPPED_MS` after a goodbye.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now, ReplicaId

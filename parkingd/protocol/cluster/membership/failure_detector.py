@@ -32,8 +32,6 @@ other node that fell silent at the same time, as in a partition.
 `indirect_nodes` tells the reports which nodes run although this node does not hear them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

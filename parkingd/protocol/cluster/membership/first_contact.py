@@ -11,8 +11,6 @@ But it does wait if it starts among peers that refuse it, as with a wrong cookie
 rollout would go on, and split the car park in two.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.time.ids import Now

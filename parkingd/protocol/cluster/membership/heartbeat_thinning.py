@@ -6,8 +6,6 @@ successors in the ring of names. `failure_detector` describes how the failure of
 still detected in time.
 """
 
-from __future__ import annotations
-
 from bisect import bisect
 from math import ceil
 from typing import Final

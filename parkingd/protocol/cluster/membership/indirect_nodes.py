@@ -8,8 +8,6 @@ witnesses confirm its silence, as a suspect is. It stops being indirect when thi
 Only reports use this table. It changes no state of a member, and so moves no gate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 

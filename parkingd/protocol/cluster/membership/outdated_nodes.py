@@ -4,8 +4,6 @@ Such a node never becomes a member, and nothing that it sends makes this node yi
 keeps its events, which arrive after its upgrade as after a partition.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.time.ids import Now

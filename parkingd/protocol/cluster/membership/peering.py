@@ -6,8 +6,6 @@ a name that a live process holds (`name_conflicts`), a duplicate replica id, a s
 another lot, and a version that is too old (`outdated_nodes`).
 """
 
-from __future__ import annotations
-
 from typing import Final, Protocol
 
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN

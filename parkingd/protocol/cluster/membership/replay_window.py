@@ -4,8 +4,6 @@ Denials are not remembered, so a delayed duplicate of a request that was denied 
 would admit the car after it has left.
 """
 
-from __future__ import annotations
-
 from bisect import insort
 from typing import Final
 

@@ -14,8 +14,6 @@ answer a probe.
 A warning is raised when its cause has lasted for `WARN_AFTER_MS`, and is cleared with its cause.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

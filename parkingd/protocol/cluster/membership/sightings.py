@@ -10,8 +10,6 @@ A member may not know the suspect's current incarnation, or may never have reach
 (`Heartbeat.unreached`). So sightings are requested by name.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 

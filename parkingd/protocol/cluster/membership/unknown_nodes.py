@@ -11,8 +11,6 @@ Incarnation numbers alone do not show which incarnation is the later one: a node
 disk, and its clock may have been set back.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from operator import itemgetter
 from typing import Final

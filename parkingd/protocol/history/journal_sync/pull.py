@@ -11,8 +11,6 @@ journal line. A member's cursor moves only when everything before it is stored, 
 at any step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -8,8 +8,6 @@ An ephemeral node without a neighbour also keeps the journal lines of events, to
 The next node with a disk may get these events in a snapshot, which has no lines.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from itertools import islice

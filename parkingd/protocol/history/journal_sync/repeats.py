@@ -6,8 +6,6 @@ copies the other lines from their origins. But an ephemeral origin stores no jou
 So this node builds that line from the event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 from typing import Final
 

@@ -4,11 +4,9 @@ No state outlives a request. A member has at most one request of each kind at th
 further one is dropped: the member repeats it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
-from typing import NamedTuple, TypeAlias
+from typing import NamedTuple
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.journal import AHEAD_MS_MAX
@@ -35,7 +33,7 @@ from parkingd.protocol.wire.messages import (
     Route,
 )
 
-Request: TypeAlias = PastAsk | PastWant | PastPush
+type Request = PastAsk | PastWant | PastPush
 
 
 class _Asker(NamedTuple):

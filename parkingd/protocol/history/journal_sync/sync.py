@@ -1,7 +1,5 @@
 """Routes the messages and the store's answers to the parts of the exchange."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from parkingd.core.time.ids import Now

@@ -1,9 +1,7 @@
 """What the parts of the exchange share: the members to talk to, and the jobs of the store."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
-from typing import Final, TypeAlias
+from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import PastJob
@@ -29,7 +27,7 @@ denials."""
 RETRY_MS: Final = 2_000
 """A request without a response is sent again after this time."""
 
-OnAnswer: TypeAlias = Callable[[PastAnswer | None, Now], None]
+type OnAnswer = Callable[[PastAnswer | None, Now], None]
 """A callback that gets the answer of the store, or None if the store has failed."""
 
 

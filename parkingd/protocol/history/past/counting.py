@@ -3,8 +3,6 @@
 Both depend only on the set of lines, and not on the order in which a node has stored them.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -8,8 +8,6 @@ A stay without an exit adds hours while its car counts as inside. Otherwise it c
 a similar plate, by the rule of the count (`core.count.pairing`).
 """
 
-from __future__ import annotations
-
 from array import array
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
@@ -175,7 +173,7 @@ class GroupReplay:
             rows.append(GroupUsage(it.name, it.entries, it.parked_ms, peak, *doubts))
         return rows
 
-    def _pair_similar(self) -> Generator[None, None, None]:
+    def _pair_similar(self) -> Generator[None]:
         """End the stays without an exit at the exits of similar plates."""
         pairing, stay_of = Pairing(), dict[Visit, _Stay]()
         for number, stay in enumerate(chain.from_iterable(self._open.values())):

@@ -1,8 +1,6 @@
 """How a node merges another node's version of a journal line, or of a quarter-hour's counts, with
 its own. Every rule is commutative and idempotent, so nodes converge in any order of exchange."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from parkingd.core.events.erased import erased_key

@@ -3,8 +3,6 @@
 The searches of the replicated state and of the journal both use these rules.
 """
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterator, Mapping

@@ -11,12 +11,10 @@ that it depends on, its *basis*. The verdict is final once that line has expired
 and nodes then copy it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple
 
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import plate_distance
@@ -131,7 +129,7 @@ DISTANT: Final = LineVerdict(0, 0, basis_ms=-1)
 Its basis has always expired, so it is final. Such a line is never the original of another
 repeat, because a repair may move it before the line that counts."""
 
-IsGone: TypeAlias = Callable[[str, int], bool]
+type IsGone = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
 
 

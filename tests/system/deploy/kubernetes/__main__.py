@@ -4,8 +4,6 @@ The first run fetches Kubernetes (see `programs`). Each run needs the network fo
 The test itself runs in isolated namespaces, which are removed at the end. It needs root.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """A minimal client of the Kubernetes API, with only the verbs that the tests need."""
 
-from __future__ import annotations
-
 import ssl
 from typing import Any, Final
 

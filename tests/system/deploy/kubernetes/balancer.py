@@ -4,8 +4,6 @@ It gives each Service of that type an address, and routes it to a machine whose 
 ready pod. From there on the path is that of a real cluster.
 """
 
-from __future__ import annotations
-
 import contextlib
 import subprocess
 import threading

@@ -6,8 +6,6 @@ them, and the network is isolated. The control plane, the name server and the te
 10.244.2.0/24. kube-proxy routes the Services. Nothing enforces network policies.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The image of this tree and the pod sandbox image, as archives that containerd imports."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import tarfile

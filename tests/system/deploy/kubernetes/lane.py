@@ -3,8 +3,6 @@
 The camera, the stand-in relay and the attendant have addresses outside the cluster's networks.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import ssl

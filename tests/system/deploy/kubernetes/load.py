@@ -4,8 +4,6 @@ A lane uses the control socket of one pod, as ``kubectl exec ... parkingd-ctl`` 
 over to another pod when that one is gone. Unanswered requests are retried with the same request id.
 """
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import random

@@ -1,7 +1,5 @@
 """Runs the commands of the pages in k8s/ verbatim, in a clone of this tree."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pty
@@ -10,7 +8,7 @@ import shutil
 import subprocess
 import time
 from pathlib import Path
-from typing import Final, TypeAlias
+from typing import Final
 
 from tests import ROOT
 from tests.support.markdown import FENCE, text_of
@@ -21,7 +19,7 @@ BLOCK_S: Final = 600.0
 LOOK_S: Final = 6.0
 """How long the dashboard runs before `q` is sent."""
 
-Section: TypeAlias = tuple[str, str]
+type Section = tuple[str, str]
 """A page, and a heading in it."""
 
 

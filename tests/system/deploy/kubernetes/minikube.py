@@ -8,8 +8,6 @@ The image of this tree was built before the cluster started, so a build only tag
 fails if the clone's Dockerfile is not that of this tree.
 """
 
-from __future__ import annotations
-
 import shutil
 import socketserver
 import sys

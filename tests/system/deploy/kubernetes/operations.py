@@ -1,7 +1,5 @@
 """k8s/operations.md after the trial on minikube, then the reset, and a site with two machines."""
 
-from __future__ import annotations
-
 import re
 import sqlite3
 from contextlib import closing

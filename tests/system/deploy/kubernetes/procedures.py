@@ -4,8 +4,6 @@ A run follows its page from top to bottom, on what the earlier procedures have l
 procedure every pod has to hold the same record, with every car that was let in.
 """
 
-from __future__ import annotations
-
 import json
 import ssl
 import time

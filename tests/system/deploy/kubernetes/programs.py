@@ -7,8 +7,6 @@ They are kept in the folder that ``PARKINGD_TEST_KUBERNETES`` names, by default
 /var/cache/parkingd-kubernetes, and fetched again when a list of packages has changed.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

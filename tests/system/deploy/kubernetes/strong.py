@@ -1,7 +1,5 @@
 """k8s/strong.md after the trial on minikube: the change of mode, and a lost etcd member."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -7,8 +7,6 @@ on the first machine only, and after a restart the provisioner no longer deletes
 For the procedures of a site with several machines, the provisioner can use a shared disk instead.
 """
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import threading

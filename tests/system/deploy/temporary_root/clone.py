@@ -4,8 +4,6 @@ The machine has no network to a package index. So ``pip install .`` is a stand-i
 environment's ``parkingd`` run the real version that is checked out.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Final

@@ -5,8 +5,6 @@ real machine they see only programs and libraries, read-only. So even a faulty i
 change a real file, user or service.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

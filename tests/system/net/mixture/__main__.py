@@ -10,8 +10,6 @@ cars and faults, but timing varies, so a failure may need a few runs to recur.
 The exit status is 0 when every promise was kept, and 1 when one was broken.
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

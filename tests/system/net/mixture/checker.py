@@ -11,8 +11,6 @@ After all faults are repaired and the nodes have had time to converge:
   P9  a retried request is never mistaken for another one
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final, NamedTuple

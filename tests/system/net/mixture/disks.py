@@ -4,8 +4,6 @@ A rollback is like restoring the snapshot of a virtual machine: every file is as
 its inode number, and nothing on the disk reveals it.
 """
 
-from __future__ import annotations
-
 import shutil
 from contextlib import suppress
 from pathlib import Path

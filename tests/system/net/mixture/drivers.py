@@ -4,8 +4,6 @@ A request is retried with its id, on any node, until a node has decided. So the 
 car is always known; only whether it was recorded may be uncertain.
 """
 
-from __future__ import annotations
-
 import random
 import threading
 import time
@@ -82,7 +80,7 @@ class Drivers(Workers):
             time.sleep(0.05)
         return time.monotonic() < self._give_up_s
 
-    def _lane(self, lane: int, rng: random.Random) -> Generator[None, None, None]:
+    def _lane(self, lane: int, rng: random.Random) -> Generator[None]:
         is_inside = {f"L{lane}CAR{number}": False for number in range(CARS)}
         free_s = dict.fromkeys(is_inside, 0.0)
         with closing(Client(self._controls, rng, self._history)) as client:

@@ -4,8 +4,6 @@ Every fault is over when `Faults.play` returns: the processes run, the network i
 disks have free space and respond.
 """
 
-from __future__ import annotations
-
 import random
 import signal
 import threading
@@ -65,7 +63,7 @@ class Faults:
             while time.monotonic() < self._end_s and not chains.have_failed:
                 time.sleep(STEP_S)
 
-    def _chain(self, number: int) -> Generator[None, None, None]:
+    def _chain(self, number: int) -> Generator[None]:
         """Each step is a whole fault, so stopping the chain waits for the fault to end."""
         rng = random.Random(f"{self._seed}/chain {number}")
         while time.monotonic() < self._end_s:

@@ -4,8 +4,6 @@ Drivers log their requests and responses, and the injector logs its faults. Neit
 `checker` knows how the daemons work.
 """
 
-from __future__ import annotations
-
 import threading
 import time
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Tokens and accounts: a removal holds, no hash is shown, and the journal names each author."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

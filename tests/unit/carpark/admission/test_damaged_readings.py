@@ -1,7 +1,5 @@
 """`near-match damaged`, and how it relates to the other values of that setting."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.terms import Terms

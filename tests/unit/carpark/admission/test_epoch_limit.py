@@ -1,7 +1,5 @@
 """No fencing token from a client makes a node claim an epoch that the other nodes refuse."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.gates import FencingToken

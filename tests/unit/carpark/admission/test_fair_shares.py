@@ -1,7 +1,5 @@
 """The rule `share`: a node reserves a share of the free spaces for each unreachable member."""
 
-from __future__ import annotations
-
 from functools import partial
 from hashlib import blake2b
 from itertools import count

@@ -1,7 +1,5 @@
 """The policy `forgiving`: a car at the entrance is not inside."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.counted_lot import CountedLot

@@ -1,7 +1,5 @@
 """A group's cars beyond its limit are visitors, and move up when a place becomes free."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

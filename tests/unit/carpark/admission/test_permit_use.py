@@ -1,7 +1,5 @@
 """A shared permit is in use exactly while its car counts, and a denial names both."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.terms import Terms

@@ -1,7 +1,5 @@
 """Lots for known plates only, near matches, and the terms of permits."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Setting

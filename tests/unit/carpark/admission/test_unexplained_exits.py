@@ -1,7 +1,5 @@
 """At a group's limit, an exit that has ended no stay frees one place if it may be the group's."""
 
-from __future__ import annotations
-
 from unittest.mock import patch
 
 import pytest

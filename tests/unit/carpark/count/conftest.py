@@ -1,7 +1,5 @@
 """A lot that estimates its count."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.support.counted_lot import CountedLot

@@ -1,7 +1,5 @@
 """Under `count likely`, a count by hand lasts, and removes no plate."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.text.render import as_table

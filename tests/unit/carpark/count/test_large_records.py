@@ -1,7 +1,5 @@
 """Nodes agree on the count and serve their gates, however much the record holds."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.count import view

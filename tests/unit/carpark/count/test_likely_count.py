@@ -1,7 +1,5 @@
 """`count likely`: every exit ends a stay, and unusual stays expire, alike on all nodes."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.hybrid import HOUR

@@ -1,7 +1,5 @@
 """With a loop, the count is the entries minus the exits."""
 
-from __future__ import annotations
-
 from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT, PLATES, UNREAD, CountedLot
 
 

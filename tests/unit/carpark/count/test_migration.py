@@ -1,7 +1,5 @@
 """The count of a lot that comes from version 0.4.0, which wrote no horizon."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.reconcile.derived_events import START_MS, DerivedEvents

@@ -1,7 +1,5 @@
 """The estimate together with merges, wrong clocks, tags, reports and the mode `strong`."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.horizon import horizon_of

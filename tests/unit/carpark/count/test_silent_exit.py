@@ -1,7 +1,5 @@
 """The warning `no_exits` compares an exit with its own habit."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.count.history import VisitHistory

@@ -1,7 +1,5 @@
 """Applies a file of devices to a scripted node, and reads the faults of its cameras."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from parkingd.devices.file import read_file

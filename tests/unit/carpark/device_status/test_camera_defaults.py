@@ -1,7 +1,5 @@
 """The first camera chooses the count and the policy. A lot that stays exact is warned of drift."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.facts import DevicesConfigured

@@ -1,7 +1,5 @@
 """What every node shows of cameras, and when a camera is a warning."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The tables of devices: how they change, replicate and merge, and what shows of them."""
 
-from __future__ import annotations
-
 import tomllib
 from itertools import permutations
 from typing import Any

@@ -1,7 +1,5 @@
 """How well each camera reads, and when that is a warning."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

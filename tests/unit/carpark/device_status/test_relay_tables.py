@@ -1,7 +1,5 @@
 """The tables of relays with TLS, and of the general kinds."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator import device_settings

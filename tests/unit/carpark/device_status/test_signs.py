@@ -1,7 +1,5 @@
 """One node writes the signs, another takes over, and a lamp is lit only by its timer."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.device_status.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS

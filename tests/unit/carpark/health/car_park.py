@@ -9,8 +9,6 @@ The fault of a relay or a camera strikes only the lane ``gate``. Any other strik
 unless it names one: ``disk of lane-1``, ``mail server of owner``.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from typing import ClassVar

@@ -1,7 +1,5 @@
 """What the fault table leaves out: silence, lost memory, loose cables, and the ends of delivery."""
 
-from __future__ import annotations
-
 import random
 from datetime import date, timedelta
 

@@ -1,7 +1,5 @@
 """The alarm in a car park whose nodes a and b reach each other only through a hub."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.device_refusals import BarrierFault

@@ -1,7 +1,5 @@
 """Whether each lane would survive the loss of any one machine, and when that is a warning."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.device_status.machines import ASKED_MS

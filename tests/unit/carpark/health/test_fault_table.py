@@ -1,7 +1,5 @@
 """Under each single fault of a two-machine site, the alarm agrees with what the cars meet."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import pytest

@@ -1,7 +1,5 @@
 """Nobody is called for a fault that no driver meets and that ends by itself."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.facts import MachineNotice

@@ -1,7 +1,5 @@
 """The metrics leave one warning of each fault for the alert CarParkFault."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.web.ops.metrics import families

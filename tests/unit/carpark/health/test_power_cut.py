@@ -1,7 +1,5 @@
 """A power cut is one message, which says so."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.unit.carpark.health.car_park import A, B, CarPark

@@ -1,7 +1,5 @@
 """Somebody is told when drivers wait at a lane that works only sometimes, or only for some."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import SetRule

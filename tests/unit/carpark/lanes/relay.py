@@ -1,7 +1,5 @@
 """A cluster whose gate 1 has a barrier, and the relay of that barrier."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from parkingd.core.lot.device_tables import text_of

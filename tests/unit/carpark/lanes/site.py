@@ -1,7 +1,5 @@
 """Scripted nodes with cameras and barriers. Gate 1 leads in, 2 out, 3 both ways; 4 has none."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from itertools import count
 from typing import Any

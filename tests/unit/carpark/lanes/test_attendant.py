@@ -1,7 +1,5 @@
 """One click of an attendant has one effect: in both modes, in a partition, and on a bad disk."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

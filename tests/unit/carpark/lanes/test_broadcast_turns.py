@@ -1,7 +1,5 @@
 """Which node performs its copy of a broadcast, when, and in which order."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

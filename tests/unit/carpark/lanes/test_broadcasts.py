@@ -1,7 +1,5 @@
 """A message without an id that every node gets is one car, whichever node fails."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

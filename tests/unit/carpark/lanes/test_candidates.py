@@ -1,7 +1,5 @@
 """When a camera's other candidate takes the place of its best reading."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.formats.cameras.formats import FORMATS

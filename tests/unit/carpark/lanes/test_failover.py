@@ -1,7 +1,5 @@
 """One reading reaches two nodes, and something fails: when does the relay get a command?"""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.client.control.client import daemon_s

@@ -1,7 +1,5 @@
 """Cars as Frigate reports them: the plate follows the event, and a stop is noticed after 10 s."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.formats.cameras.frigate import OBJECTS_MAX

@@ -1,7 +1,5 @@
 """Seeded cars before the stand-in for Frigate, with the tables of the manual."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from random import Random
 

@@ -1,7 +1,5 @@
 """Every car at a barrier has an outcome, which the journal, the office and the alarm share."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Readings in which a camera marks one character as unknown."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK, is_unreadable, partial_key

@@ -1,7 +1,5 @@
 """When nodes contact a relay that has TLS, or that has refused their login."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.lanes.relays import CHECK_MS

@@ -1,7 +1,5 @@
 """A relay that switches at once and responds late: every car passes, with few commands."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import pytest

@@ -1,7 +1,5 @@
 """Which tags, reports of loops and candidates of UniFi are one car."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.plates.normalization import legacy_key, normalise_plate

@@ -1,7 +1,5 @@
 """A relay that stays on is a warning, and one that a pulse or a hold has switched on is none."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """Scripted nodes with one recipient of notifications."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from parkingd.carpark.device_status.exchange import GRACE_MS

@@ -1,7 +1,5 @@
 """The requests that the tests of notifications share."""
 
-from __future__ import annotations
-
 from parkingd.core.lot.devices import Recipient
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.notify_commands import AddRecipient

@@ -1,7 +1,5 @@
 """What the recipients are told after each way in which a node can start."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.notifications import messages

@@ -1,7 +1,5 @@
 """A recipient with ``waiting`` gets one message for each driver who does not get through."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """With ``only_group``, a program changes only its own bookings."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

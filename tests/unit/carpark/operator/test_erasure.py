@@ -1,7 +1,5 @@
 """`forget PLATE`: the plate is erased everywhere, and nothing else changes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from unittest.mock import Mock
 

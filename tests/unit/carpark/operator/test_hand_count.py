@@ -1,7 +1,5 @@
 """A count by hand corrects the number of cars, and stays right when its unknown cars turn up."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.hand_count import HandCount

@@ -1,7 +1,5 @@
 """Several entries at once: those of one holder, and those that have expired."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import ForgetPlate, MoveTicket, UnlistPlate

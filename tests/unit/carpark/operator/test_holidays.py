@@ -1,7 +1,5 @@
 """Holidays, and what a response says about the setting that it replaces."""
 
-from __future__ import annotations
-
 from datetime import date, timedelta
 
 import pytest

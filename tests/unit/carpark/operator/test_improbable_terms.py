@@ -1,7 +1,5 @@
 """Hours such as 9-5, and an end in a distant century, cause one warning at every entrance."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 import pytest

@@ -1,7 +1,5 @@
 """The list of known plates, and the spaces of groups."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK

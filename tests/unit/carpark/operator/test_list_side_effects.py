@@ -1,7 +1,5 @@
 """A write to the list names what it changes beyond the period that it was given."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.zones import local_text

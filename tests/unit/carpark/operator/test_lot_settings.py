@@ -1,7 +1,5 @@
 """Settings of a running lot: spaces, thresholds, gates held open or closed, and their reasons."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.registers import Thresholds

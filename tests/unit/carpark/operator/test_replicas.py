@@ -1,7 +1,5 @@
 """The figures of `replicas` are true: what each node lacks, how events came, and what is kept."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Queries about the lot, the node and its cluster, and `wait`."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator.queries import status

@@ -1,7 +1,5 @@
 """The stored writes by which a release has kept its predecessor from the gates."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Enter, Event, Exit, Setting

@@ -1,7 +1,5 @@
 """A period inside a ticket, and the dates that the list and the warnings show."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

@@ -1,7 +1,5 @@
 """Periods, holders and merging writes of the list of known plates."""
 
-from __future__ import annotations
-
 from random import Random
 
 import pytest

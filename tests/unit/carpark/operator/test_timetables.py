@@ -1,7 +1,5 @@
 """Modes with an end, and weekly hours, where they meet clocks, failures and other features."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """A warning ends with its cause, and what needs no action is only a line in the journal."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Setting

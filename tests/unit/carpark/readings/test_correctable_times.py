@@ -1,7 +1,5 @@
 """A backdated reading ends no later visit that a slow clock has stamped."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.readings.car_events.row_ids import row_request

@@ -1,7 +1,5 @@
 """Two entries of one plate leave a stay, in whichever order two nodes record their retries."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import Remove, Track

@@ -1,7 +1,5 @@
 """Idempotency: a request id has one effect, on whichever node it is retried within a day (P9)."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import (

@@ -1,7 +1,5 @@
 """The times and the order of its rows decide which cars an imported log leaves inside."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.readings.imports import BATCH_GAP_MS

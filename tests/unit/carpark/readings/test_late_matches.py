@@ -1,7 +1,5 @@
 """An exit whose entry was on the other side of a partition is not unmatched after the merge."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

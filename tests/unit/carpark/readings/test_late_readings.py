@@ -1,7 +1,5 @@
 """A late reading is ordered correctly against records that a wrong clock has stamped."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.readings.late_readings import WAIT_MS_MAX

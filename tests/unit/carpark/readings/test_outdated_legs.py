@@ -1,7 +1,5 @@
 """What remains of a car when a later message of its passage outdates an entry."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.reconcile import disputed_passages

@@ -1,7 +1,5 @@
 """One passage is one car: corrections, reversals and second readings, in both admission modes."""
 
-from __future__ import annotations
-
 from itertools import count, permutations
 
 import pytest

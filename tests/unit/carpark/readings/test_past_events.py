@@ -1,7 +1,5 @@
 """An event that an operator or an import reports later takes effect at its own timestamp."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.request_retention import forget_requests

@@ -1,7 +1,5 @@
 """Plate keys: scripts, regions, the keys of version 0.1.0, and unreadable plates."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.unmatched import unmatched_exits

@@ -1,7 +1,5 @@
 """Manual repairs: plates that are inside twice, and exits that matched no car."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator.queries import repairs

@@ -1,7 +1,5 @@
 """Camera errors: duplicate readings, misread plates and unreadable plates."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

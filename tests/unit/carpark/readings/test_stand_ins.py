@@ -1,7 +1,5 @@
 """A holder's tag and plate stand in for each other at an exit. Gate 1 leads in, and gate 2 out."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """Batching: concurrent entries are minted together, and a stream of them is published together."""
 
-from __future__ import annotations
-
 from base64 import b32encode
 from hashlib import blake2b
 

@@ -1,7 +1,5 @@
 """Readings of one car leave it inside, whichever of them each node merges into which."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import Command, Correct, RecordExit, Remove, Track

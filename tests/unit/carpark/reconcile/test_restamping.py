@@ -1,7 +1,5 @@
 """Restamping: entries and exits from a wrong clock get the correct time and keep their meaning."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """P14: members record the cars of a node whose disk fails or hangs."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.routing.delegated_forms import request_of

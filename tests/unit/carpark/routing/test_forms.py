@@ -1,7 +1,5 @@
 """Delegated requests, their outcomes and queued exits keep the bytes that other versions read."""
 
-from __future__ import annotations
-
 import msgpack
 import pytest
 

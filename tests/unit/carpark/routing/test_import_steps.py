@@ -1,7 +1,5 @@
 """While the car park has a barrier, a large batch of an import is recorded in parts."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator import list_writes

@@ -1,7 +1,5 @@
 """Requests whose clients have given up: a reading is recorded as of its arrival, nothing else."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import (

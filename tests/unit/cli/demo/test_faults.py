@@ -1,7 +1,5 @@
 """The demo's keys that kill, freeze and isolate a node."""
 
-from __future__ import annotations
-
 from parkingd.cli.demo.faults import Faults
 from parkingd.cli.demo.nodes import NAMES
 

@@ -1,7 +1,5 @@
 """The demo's daemons keep their ports while they are down."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.cli.demo import ports

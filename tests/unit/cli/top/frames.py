@@ -1,7 +1,5 @@
 """Frames of the dashboard as plain text."""
 
-from __future__ import annotations
-
 from parkingd.cli.top.demo import NOW
 from parkingd.cli.top.ink import ASCII, cells, plain_text
 from parkingd.cli.top.layout import Size, compose

@@ -1,7 +1,5 @@
 """Polls of a node, as the dashboard's model receives them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from parkingd.cli.top.model import Moment, Polled, Replicated

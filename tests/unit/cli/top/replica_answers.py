@@ -1,7 +1,5 @@
 """Answers to `replicas`, and a dashboard that shows them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from parkingd.cli.top.demo import NOW, demo_model

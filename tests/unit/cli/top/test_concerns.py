@@ -1,7 +1,5 @@
 """The dashboard shows DEGRADED only for lasting problems that need an operator."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """The 24-hour view of the dashboard: the occupancy curve and the traffic of each gate."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from dataclasses import replace

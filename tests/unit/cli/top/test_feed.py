@@ -1,7 +1,5 @@
 """The dashboard's feed, against a scripted daemon on a real control socket."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

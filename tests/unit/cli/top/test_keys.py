@@ -1,7 +1,5 @@
 """Decoding terminal bytes into keys, and the effect of keys on the view state."""
 
-from __future__ import annotations
-
 import os
 import pty
 import termios

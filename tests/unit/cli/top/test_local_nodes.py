@@ -1,7 +1,5 @@
 """Which daemon the dashboard goes on with, among stand-ins on real control sockets."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The panel of the replicas and `replicas` show the nodes that matter when not all of them fit."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The dashboard's model: its state after each message."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

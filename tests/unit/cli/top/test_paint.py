@@ -1,7 +1,5 @@
 """Frame updates are small and always produce the right picture."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """What the dashboard draws, at every size."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from datetime import UTC, datetime

@@ -1,7 +1,5 @@
 """Every event reads as a short phrase."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

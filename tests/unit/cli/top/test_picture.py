@@ -1,7 +1,5 @@
 """The picture of the dashboard is generated, reproducible and current."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The panel of the replicas and the table of `replicas`, from three nodes to ten."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from itertools import product

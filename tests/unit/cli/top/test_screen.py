@@ -1,7 +1,5 @@
 """The terminal is restored, whatever happens while the dashboard owns it."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

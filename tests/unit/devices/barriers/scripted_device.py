@@ -1,7 +1,5 @@
 """A device on loopback that records each request and sends prepared responses."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import ssl

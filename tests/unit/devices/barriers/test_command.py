@@ -1,7 +1,5 @@
 """A relay on this machine: its table in the node's file, and the run of its program."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What the kind `http` sends, and what it accepts as a confirmation."""
 
-from __future__ import annotations
-
 import json
 from contextlib import nullcontext
 

@@ -1,7 +1,5 @@
 """What the kind `mqtt` sends on the standing connection, and what confirms it."""
 
-from __future__ import annotations
-
 from contextlib import contextmanager
 from unittest.mock import Mock
 

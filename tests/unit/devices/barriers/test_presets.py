@@ -1,7 +1,5 @@
 """The exact requests of each preset, and what it accepts as a confirmation."""
 
-from __future__ import annotations
-
 import socket
 import threading
 from typing import Any

@@ -1,7 +1,5 @@
 """Each order gets one fact, and no order waits for another device or for a read."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 

@@ -1,7 +1,5 @@
 """A relay with TLS gets a command only if its certificate is trusted, and only in time."""
 
-from __future__ import annotations
-
 import ssl
 from types import SimpleNamespace
 

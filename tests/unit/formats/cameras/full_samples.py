@@ -5,8 +5,6 @@ The names of the fields come from published messages and from programs that rece
 are invented, and no message was captured from a device.
 """
 
-from __future__ import annotations
-
 import base64
 import json
 import random

@@ -1,7 +1,5 @@
 """One camera's reader, with a clock that the test advances."""
 
-from __future__ import annotations
-
 import tomllib
 from typing import Any
 

@@ -3,8 +3,6 @@
 All were written anew, with invented plates, and none was captured from a device.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Any, Final, NamedTuple
 

@@ -1,7 +1,5 @@
 """What is shown of a camera's message and URL has no secret and no picture."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.formats.cameras.excerpt import message_excerpt, path_excerpt

@@ -1,7 +1,5 @@
 """A camera's clock: live cars are decided, and buffered ones are dated, whatever it shows."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

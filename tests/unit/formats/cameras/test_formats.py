@@ -1,7 +1,5 @@
 """Each vendor's messages, and what several messages of one car mean together."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

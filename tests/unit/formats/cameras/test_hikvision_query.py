@@ -1,7 +1,5 @@
 """Hikvision's message with the reading in the query, and only a picture in the body."""
 
-from __future__ import annotations
-
 from datetime import datetime, timedelta, timezone
 
 import pytest

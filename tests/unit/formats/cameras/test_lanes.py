@@ -1,7 +1,5 @@
 """The cameras of `devices.toml`: copies of one message, and late messages at a barrier."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.device_tables import devices_of

@@ -1,7 +1,5 @@
 """Parsing of camera messages, and the paths of a table without a format."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.parse import urlencode
 

@@ -1,7 +1,5 @@
 """Tag readers, loops, zones, and paths that replace those of a format."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.errors import ConfigError

@@ -1,7 +1,5 @@
 """The tables of cameras: those that are refused, and those that get a warning."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.errors import ConfigError

@@ -1,7 +1,5 @@
 """Shorthands for reading a list and for the times in it."""
 
-from __future__ import annotations
-
 import io
 from datetime import datetime
 from typing import Any, cast

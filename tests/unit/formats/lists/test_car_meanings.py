@@ -1,7 +1,5 @@
 """Every list of cars is understood, or is refused with the flag that settles it."""
 
-from __future__ import annotations
-
 import io
 import shlex
 from argparse import ArgumentParser

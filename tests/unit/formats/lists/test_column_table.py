@@ -1,7 +1,5 @@
 """The table shows how each column was read, and with which values cars may come in."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 

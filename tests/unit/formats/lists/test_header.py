@@ -1,7 +1,5 @@
 """Which row is the header."""
 
-from __future__ import annotations
-
 import io
 
 import pytest

@@ -1,7 +1,5 @@
 """Every cell of a list of known plates is read, or the user is shown it."""
 
-from __future__ import annotations
-
 import io
 
 import pytest

@@ -1,7 +1,5 @@
 """A list is read as its author meant it, or the row is reported."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

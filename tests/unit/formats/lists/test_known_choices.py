@@ -1,7 +1,5 @@
 """What ``--word``, ``--column`` and ``--dates`` change, also if no question has asked for them."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.errors import UsageError

@@ -1,7 +1,5 @@
 """Parsing files of known plates."""
 
-from __future__ import annotations
-
 import io
 import json
 from datetime import datetime

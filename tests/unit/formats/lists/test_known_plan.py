@@ -1,7 +1,5 @@
 """What a file does to the list of known plates."""
 
-from __future__ import annotations
-
 import os
 
 import pytest

@@ -1,7 +1,5 @@
 """An answer settles one question, and switches no guard off."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK

@@ -1,7 +1,5 @@
 """Attendants, booking programs and imports write to one list, and each keeps to its own entries."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator import list_writes

@@ -1,7 +1,5 @@
 """Lists in the shapes that public documents and programs describe. All plates are invented."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.terms import Terms

@@ -1,7 +1,5 @@
 """The advertised addresses of a machine, and the validation of addresses and names."""
 
-from __future__ import annotations
-
 import errno
 import socket
 

@@ -1,7 +1,5 @@
 """Discovery of daemons on one machine through their shared folder."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

@@ -1,7 +1,5 @@
 """Discovery by multicast DNS, on the loopback interface."""
 
-from __future__ import annotations
-
 import asyncio
 import fcntl
 import logging

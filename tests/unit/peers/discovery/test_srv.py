@@ -1,7 +1,5 @@
 """SRV discovery: single lookups against a misbehaving name server, and the source built on them."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import logging

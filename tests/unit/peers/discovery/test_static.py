@@ -1,7 +1,5 @@
 """Discovery from a static list of peers."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading

@@ -1,7 +1,5 @@
 """The certificates that all nodes derive from the cookie, as a TLS client judges them."""
 
-from __future__ import annotations
-
 import contextlib
 import ssl
 from datetime import UTC, datetime

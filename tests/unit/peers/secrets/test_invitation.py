@@ -1,7 +1,5 @@
 """Invitations: parsing the join token, and saving its cookie."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from dataclasses import replace

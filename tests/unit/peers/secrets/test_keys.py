@@ -1,7 +1,5 @@
 """Loading the cookie and deriving the keys."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import stat

@@ -1,7 +1,5 @@
 """libzmq 4.3.5 aborts the process under some socket options, but not under those of `sockets`."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """The transport against unauthenticated, malicious and broken peers, on real loopback sockets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

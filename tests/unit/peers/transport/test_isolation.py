@@ -1,7 +1,5 @@
 """An isolated transport, on real loopback sockets."""
 
-from __future__ import annotations
-
 import asyncio
 
 from parkingd.peers.transport.monitor import LinkState

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.tickets import EXPLICIT

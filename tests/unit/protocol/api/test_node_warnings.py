@@ -1,7 +1,5 @@
 """The table of warnings, and the code that raises them."""
 
-from __future__ import annotations
-
 import ast
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """A sentence that names another plate is withheld by its code, also after its way between nodes."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.routing.delegated_forms import answer_of, outcome_of

@@ -1,7 +1,5 @@
 """The node does what the tables of verbs and of settings declare."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.hand_count import HAND_COUNT_KEYS

@@ -1,7 +1,5 @@
 """Cluster time: a skewed wall clock is not used for events, and every node warns about it."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.routing.delegated_forms import request_of

@@ -1,7 +1,5 @@
 """The estimate of a member's clock from the times in its heartbeats."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.hybrid import AHEAD_MS_MAX

@@ -1,7 +1,5 @@
 """What makes a node trust its clock again after a power cut, and what does not."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The trusted time on disk, which keeps a wrong clock from expiring data."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.settings import DAY_MS
 from tests.support.scripted import Stage
 

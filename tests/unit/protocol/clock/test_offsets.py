@@ -1,7 +1,5 @@
 """Which timestamps a node has given, and so repairs after a jump of its clock."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.records import Stay, dot_of

@@ -1,7 +1,5 @@
 """Scripted nodes with wrong clocks, and the times that they record."""
 
-from __future__ import annotations
-
 from parkingd.core.events.records import stay_since_ms
 from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.node_warnings import Value, WarningKind

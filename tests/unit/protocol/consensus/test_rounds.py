@@ -1,7 +1,5 @@
 """The mode `strong`: reads and writes of cars are linearizable through the etcd quorum."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

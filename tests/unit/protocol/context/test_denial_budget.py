@@ -1,7 +1,5 @@
 """A flood of denials is shared within a budget, and still counted exactly."""
 
-from __future__ import annotations
-
 from parkingd.protocol.api.commands import AskToEnter, Leave
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.context.denial_budget import BURST, REFILL_MS, SUMMARY_MS, DenialBudget

@@ -1,7 +1,5 @@
 """A gate keeps its last denials, and knows which of their waits are over."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Setting

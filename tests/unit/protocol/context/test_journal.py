@@ -1,7 +1,5 @@
 """The journal: which lines it records, and when it publishes them."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS

@@ -1,7 +1,5 @@
 """The report by group on scripted nodes, against a list of stays that the test keeps itself."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The exchange of the shared past, with the real store on each scripted disk."""
 
-from __future__ import annotations
-
 from collections import Counter
 from random import Random
 

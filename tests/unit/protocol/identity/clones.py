@@ -1,7 +1,5 @@
 """Scripted machines that run on a copy of another disk."""
 
-from __future__ import annotations
-
 import random
 
 from tests.sim.engine.disk import FakeDisk

@@ -1,7 +1,5 @@
 """A handover of records that a wrong clock has stamped."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import Track

@@ -1,7 +1,5 @@
 """A node warns a year before its record runs out of replica ids."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.node_warnings import WarningKind

@@ -1,7 +1,5 @@
 """A site that is switched off every night keeps its replica ids, unless that could reuse a dot."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter, Command, RecordExit, Track, WaitFor

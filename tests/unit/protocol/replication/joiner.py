@@ -1,7 +1,5 @@
 """A scripted node that is about to receive a snapshot."""
 
-from __future__ import annotations
-
 from hashlib import blake2b
 
 from parkingd.protocol.api.commands import ImportRows

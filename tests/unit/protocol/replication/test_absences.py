@@ -1,7 +1,5 @@
 """Which tombstones are kept until an absent member returns."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import MATCHED_EXACT, MATCHED_NONE

@@ -1,7 +1,5 @@
 """Replicas that differ in what an older version has dropped, or in what no repair can change."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.cars.plate_list import without_holder

@@ -1,7 +1,5 @@
 """A replica stores that the lot is almost full, which the hysteresis needs after the next exit."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Enter

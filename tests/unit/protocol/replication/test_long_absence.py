@@ -1,7 +1,5 @@
 """A member is away for longer than tombstones are kept: nothing grows, and no car comes back."""
 
-from __future__ import annotations
-
 from itertools import count
 
 import pytest

@@ -1,7 +1,5 @@
 """Each kind of content, filled beyond one frame: nodes still join, restart and merge lots."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterable
 from random import Random

@@ -1,7 +1,5 @@
 """The records that a repair has displaced, and that a node records again."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import MATCHED_EXACT, MATCHED_NONE, Enter

@@ -1,7 +1,5 @@
 """Which responses count as repetitions."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.replication.resend_pace import ResendPace

@@ -1,7 +1,5 @@
 """Catching up from the replication log over a link that needs seconds for one frame."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.causal import CausalContext

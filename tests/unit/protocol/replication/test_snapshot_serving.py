@@ -1,7 +1,5 @@
 """The snapshot sender: which requests it serves, how many at a time, and its flow control."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Event, Exit

@@ -1,7 +1,5 @@
 """Thinning and garbage collection of tombstones."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import Correct, ForgetMember, RecordExit, Track

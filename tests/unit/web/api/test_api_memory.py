@@ -1,7 +1,5 @@
 """Large camera messages and long lists are correct, and need little memory."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import json

@@ -1,7 +1,5 @@
 """Every path of the HTTP API with every role, and which tokens the API accepts."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

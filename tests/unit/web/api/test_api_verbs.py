@@ -1,7 +1,5 @@
 """The HTTP API's verbs, arguments and tokens, and their consistency with the control socket."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import b64encode

@@ -1,7 +1,5 @@
 """The cause that the node learns for each way in which a camera can be set up wrongly."""
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Which node may hold the address that cameras share."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from parkingd.protocol.api.commands import Leave, Track

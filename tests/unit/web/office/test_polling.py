@@ -1,7 +1,5 @@
 """Pages that poll `office` get responses while the disk stalls."""
 
-from __future__ import annotations
-
 import asyncio
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Passwords, tokens, the backoff of sign-ins, and the rules for browsers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from unittest.mock import Mock
 

@@ -1,7 +1,5 @@
 """The last 24 hours, counted incrementally from the lines of a journal."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable
 from types import SimpleNamespace

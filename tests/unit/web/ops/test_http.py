@@ -1,7 +1,5 @@
 """The ops port's HTTP server on real sockets: responses, rejections and timeouts."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import socket

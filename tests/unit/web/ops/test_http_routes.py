@@ -1,7 +1,5 @@
 """The HTTP server with routes that take bodies and wait: framing, slow clients and pools."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import socket
@@ -58,7 +56,7 @@ class Port(Running):
         await self._released.wait()
         return Response(200, b"event")
 
-    async def _events(self) -> AsyncGenerator[bytes, None]:
+    async def _events(self) -> AsyncGenerator[bytes]:
         await self._released.wait()
         yield b"event"
 

@@ -1,7 +1,5 @@
 """The ops port's metrics and probes: names, labels, values, and the absence of plates."""
 
-from __future__ import annotations
-
 import json
 import platform
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Two owners of one gate, and how that is avoided, under partitions, pauses and failures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

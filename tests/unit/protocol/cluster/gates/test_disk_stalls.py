@@ -1,7 +1,5 @@
 """A node whose disk keeps stalling does not get its gates back at once."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter

@@ -1,7 +1,5 @@
 """Gate handover: rebalancing, releases, acceptances and graceful shutdown."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Claim

@@ -1,7 +1,5 @@
 """The search for a lot ends in time for a waiting request."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.client.control.client import daemon_s

@@ -1,7 +1,5 @@
 """Graceful shutdown: a node says goodbye once a member has its events on disk."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.time.ids import DOT_SEQ

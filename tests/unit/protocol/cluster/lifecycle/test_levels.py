@@ -1,7 +1,5 @@
 """Protocol levels: how each node learns which features the other nodes support."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.kinds import Body, Event, Join

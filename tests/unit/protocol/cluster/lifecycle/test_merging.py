@@ -1,7 +1,5 @@
 """Lots merge on complete nodes: the result is one lot with the right settings."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.events.terms import Terms

@@ -1,7 +1,5 @@
 """The address book: former members find each other again without any discovery source."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.levels import LEVEL

@@ -1,7 +1,5 @@
 """A gossiped address that is valid only on its sender's machine is translated or dropped."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.facts import OwnAddressChanged

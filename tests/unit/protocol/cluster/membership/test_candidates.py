@@ -1,7 +1,5 @@
 """The table of candidates, as `discover` reports it: addresses, their states, failed lookups."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Members that cannot be dialled, and members that advertise another address."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import AskToEnter, WaitFor

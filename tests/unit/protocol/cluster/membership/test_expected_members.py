@@ -1,7 +1,5 @@
 """A member that the record waits for is named, whether or not this process has reached it."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import ForgetMember, Leave, ReadDigest, ReadMembers

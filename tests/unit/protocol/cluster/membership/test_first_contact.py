@@ -1,7 +1,5 @@
 """A node that has never reached any of its configured peers is not ready for a rollout."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import ForgetMember

@@ -4,8 +4,6 @@ Eight nodes stand in for two hundred: with ``members_a_beat=0.7``, a node with s
 one heartbeat in ten.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import SetGates

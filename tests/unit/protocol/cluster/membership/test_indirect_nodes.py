@@ -1,7 +1,5 @@
 """A node that only other members hear is reported in the same way, whenever its link has broken."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import combinations
 

@@ -1,7 +1,5 @@
 """Evidence about members: refused connections, goodbyes, names, restarts, clocks, versions."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.protocol.api.commands import Leave, ReadCandidates, ReadMembers

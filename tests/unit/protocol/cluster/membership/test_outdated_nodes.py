@@ -1,7 +1,5 @@
 """A running node refuses nodes of version 0.2.0 or older, and keeps serving."""
 
-from __future__ import annotations
-
 import pytest
 
 from parkingd.core.lot.levels import LEVEL_MIN

@@ -1,7 +1,5 @@
 """The warnings of a node that cannot reach the peers that it expects."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest
