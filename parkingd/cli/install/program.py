@@ -116,7 +116,7 @@ def _copy_file(source: Path, target: Path) -> None:
 
 
 def _system_python() -> Path:
-    for folder in ("/usr/bin", "/usr/local/bin", f"{sys.base_prefix}/bin"):
+    for folder in ("/usr/bin", "/usr/local/bin", Path(sys.base_prefix, "bin").resolve()):
         if (path := Path(folder, _PYTHON)).exists() and not is_hidden(path):
             return path
     raise ConfigError(

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import removal, settings, shared_address, sources, summary
+from parkingd.cli.install import program, removal, settings, shared_address, sources, summary
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.kept_files import KeptFiles
 from parkingd.cli.install.machine import PathState, Step
@@ -304,3 +304,17 @@ def test_a_file_that_only_gains_backups_keeps_its_text_in_any_encoding(
     planned = MagicMock(_old={}, values={"backup_dir": settings.DEFAULT_BACKUPS})
     text = f'backup_dir = "{settings.DEFAULT_BACKUPS}"\n# Tür\n'
     assert settings.Settings.files(planned)[-1].content == text.encode()
+
+
+def test_the_service_gets_its_python_by_a_path_without_links(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """pyenv links to an installation from a home folder, which the service cannot read."""
+    python = tmp_path / "opt/bin/python3.99"
+    python.parent.mkdir(parents=True)
+    python.touch()
+    (tmp_path / "home").symlink_to("opt")
+    monkeypatch.setattr(sys, "base_prefix", str(tmp_path / "home"))
+    monkeypatch.setattr(program, "_PYTHON", python.name)
+    monkeypatch.setattr(program, "is_hidden", lambda path: False)
+    assert program._system_python() == python
