@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+from typing import get_type_hints
 
 from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
 from parkingd.cli.grammar.daemon_flags import daemon_parser
@@ -29,6 +30,7 @@ def describe() -> dict[str, object]:
             for cls in classes
             for it in dataclasses.fields(cls)
         },
+        # Only a `TypeVar` is shown with a tilde; a type parameter has none.
         "names": [
             *(
                 f"{command} {flag}"
@@ -41,7 +43,7 @@ def describe() -> dict[str, object]:
             *(f"event {it}" for it in EVENT_TYPES),
             *(f"warning {it}" for it in KINDS),
             *(
-                f"field {cls.__name__}.{it.name}: {it.type}"
+                f"field {cls.__name__}.{it.name}: {get_type_hints(cls)[it.name]}".replace("~", "")
                 for cls in classes
                 for it in dataclasses.fields(cls)
             ),

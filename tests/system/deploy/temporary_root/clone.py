@@ -1,10 +1,12 @@
 """A clone of parkingd in a temporary root, in which a test types the lines of the manual.
 
 The machine has no network to a package index. So ``pip install .`` is a stand-in, which makes the
-environment's ``parkingd`` run the real version that is checked out.
+environment's ``parkingd`` run the real version that is checked out. The stand-in for
+``python3 -m venv --clear`` removes that command.
 """
 
 import re
+import sys
 from collections.abc import Iterator
 from typing import Final
 
@@ -16,6 +18,10 @@ _PROGRAMS: Final = {
     "activate": f"PATH={_FOLDER}/.venv/bin:$PATH\n",
     "pip": '#!/bin/sh\n[ "$*" = "install ." ] && install checked-out .venv/bin/parkingd\n',
 }
+_PYTHON: Final = f"""#!/bin/sh
+[ "$*" = "-m venv --clear .venv" ] && exec rm -f .venv/bin/parkingd
+exec {sys.executable} "$@"
+"""
 
 
 class Clone:
@@ -28,6 +34,8 @@ class Clone:
         for name, script in _PROGRAMS.items():
             (programs / name).write_text(script)
             (programs / name).chmod(0o755)
+        (python := machine.root / "stand-ins/python3").write_text(_PYTHON)
+        python.chmod(0o755)
 
     def check_out(self, python: str) -> None:
         """Select the version that this interpreter imports."""

@@ -14,7 +14,6 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from parkingd.cli.install.machine import is_hidden
 from tests import ROOT
 from tests.support.harness import ctl_plain
 from tests.support.polling import TIMEOUT_S
@@ -139,7 +138,7 @@ def blank_machine(node: str = NAME, shared: Iterable[Path] = ()) -> Iterator[Mac
             (root / "stand-ins" / name).chmod(0o755)
         python = {str(ROOT), sys.prefix, sys.base_prefix, *map(str, shared)} - {"/usr"}
         shown = (*filter(os.path.exists, _SYSTEM), *sorted(python))
-        if is_hidden(sys.base_prefix):  # The installer needs a Python that the service can read.
+        if sys.base_prefix != "/usr":  # The installer needs a Python that the service can read.
             name = f"python3.{sys.version_info.minor}"
             (root / "usr/local/bin" / name).symlink_to(f"/python/bin/{name}")
             shown += (f"{sys.base_prefix}:/python",)
