@@ -604,13 +604,17 @@ def test_a_service_that_was_installed_by_hand_keeps_its_cars_and_variables(
     one, by_hand = site.machine(), blocks(ROOT / "docs/operate/service.md", "sh")[-1]
     one.type(f"cd ~/{clone}; sudo --preserve-env sh", stdin=by_hand)
     one.type("sudo parkingd-ctl wait --for ready --timeout 30; sudo parkingd-ctl track ABC123 1")
+    if clone == "released":  # It cannot send a backup to the installer.
+        assert "stop the service" in one.refused("parkingd install --office 0.0.0.0:9746")
+        assert one.machine.shown("ActiveState") == "active"
+        one.type("sudo systemctl stop parkingd")
     one.type("parkingd install --office 0.0.0.0:9746")
     assert one.machine.shown("DynamicUser") == "no"
     assert (plates(one), one.ask("lot")["spaces"]) == ({"ABC123"}, 400)
     assert "new_replica_id" not in one.machine.log() + one.type("sudo parkingd-ctl status")
 
 
-def test_a_running_trial_of_the_previous_release_becomes_the_service(site: Site) -> None:
+def test_a_running_trial_of_an_early_release_becomes_the_service(site: Site) -> None:
     one = site.machine()
     one.type("python3 -m venv ~/old && ~/old/bin/pip install ~/released")
     one.start_trial("--name gary --spaces 7", folder="~/old/bin/")
