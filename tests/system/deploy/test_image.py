@@ -18,7 +18,7 @@ from tests.system.deploy.engine import LOCK, Engine, download, tool
 """The first test makes the image."""
 
 DOCKERFILE = ROOT / "Dockerfile"
-IMAGE_BYTES_MAX = 225 * 1000 * 1000
+ADDED_BYTES_MAX = 100 * 1000 * 1000
 NOTHING = ("--rm", "--network=none", "--read-only", "--cap-drop=ALL")
 
 
@@ -98,9 +98,12 @@ def test_each_platform_has_a_locked_wheel_of_every_package(machine: str, tmp_pat
 
 
 @pytest.mark.needs_containers
-def test_the_image_is_smaller_than_225_mb(settings: dict[str, Any]) -> None:
-    print(f"{settings['Size'] / 1e6:.0f} MB")
-    assert settings["Size"] < IMAGE_BYTES_MAX
+def test_the_image_adds_little_to_its_base(
+    engine: Engine, base: str, settings: dict[str, Any]
+) -> None:
+    added = settings["Size"] - int(engine.run("image", "inspect", "--format={{.Size}}", base))
+    print(f"{added / 1e6:.0f} MB")
+    assert added < ADDED_BYTES_MAX
 
 
 @pytest.mark.needs_containers
