@@ -2,7 +2,7 @@
 #
 #   docker build -t parkingd .
 #
-# BASE is a slim image with Python 3.15 or newer, its venv module, and tzdata. INDEX_URL is the
+# BASE is a slim image with Python 3.14 or newer, its venv module, and tzdata. INDEX_URL is the
 # package index; downloads must match the hashes in requirements.lock.
 ARG BASE=python:3.15-slim
 

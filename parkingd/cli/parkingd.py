@@ -6,6 +6,8 @@ together with the file and the environment. An error that the operator can fix e
 status 70, one line, and the traceback in a file to attach to the bug report.
 """
 
+# ruff: noqa: PLC0415 - each action loads only what it needs
+
 import argparse
 import contextlib
 import errno
@@ -17,7 +19,6 @@ import traceback
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
-lazy from importlib import metadata
 
 import zmq
 
@@ -41,11 +42,6 @@ from parkingd.storage.disk.data_dir import CRASH_FILE
 from parkingd.system.own_command_line import hide_values
 from parkingd.system.rundir import SYSTEM_DIR
 from parkingd.system.service import SERVICE_CONFIG, has_service, with_advice_on_flags
-lazy from parkingd.cli.install import command
-lazy from parkingd.cli.install.inspection import inspect_service
-lazy from parkingd.cli.text.banner import print_banner, print_found
-lazy from parkingd.cli.text.car_lines import is_terminal_log, show_cars
-lazy from parkingd.daemon.daemon import run_daemon
 
 EXIT_DONE: Final = 0
 EXIT_USAGE: Final = 2
@@ -79,6 +75,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
     is_service = str(SERVICE_CONFIG) in arguments
     try:
         if arguments and arguments[0] in ("install", "uninstall"):
+            from parkingd.cli.install import command
+
             return command.main(arguments[0], arguments[1:])
         given = parse_flags(arguments)
         if given.help:
@@ -89,6 +87,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
             hide_values("--cookie", "--join")
         is_start = not (given.print_config or given.check_config)
         if not is_start and _means_service(given):
+            from parkingd.cli.install.inspection import inspect_service
+
             return inspect_service("--print-config" if given.print_config else "--check-config")
         config = load_config(given_flags(given), os.environ, config_file=given.config)
         if has_service() and config.runtime_dir != SYSTEM_DIR and not is_service:
@@ -138,6 +138,10 @@ def _run(config: Config) -> int:
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
+    from parkingd.cli.text.banner import print_banner, print_found
+    from parkingd.cli.text.car_lines import is_terminal_log, show_cars
+    from parkingd.daemon.daemon import run_daemon
+
     show = show_cars if is_terminal_log(config.log_format) else None
     return run_daemon(config, print_banner, print_found, show)
 
@@ -157,6 +161,8 @@ def help_page() -> HelpPage:
 
 def _version_text() -> str:
     """One ``name version`` line per component, so that scripts can parse it."""
+    from importlib import metadata
+
     rows = [
         ("parkingd", __version__),
         ("wire", str(WIRE_VERSION)),

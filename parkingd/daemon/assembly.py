@@ -1,5 +1,7 @@
 """Builds the discovery sources, the node settings and the start banner from a configuration."""
 
+# ruff: noqa: PLC0415 - only the configured discovery sources are loaded
+
 import os
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -20,10 +22,6 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.api.settings import DAY_MS, NodeSettings
 from parkingd.protocol.wire.messages import Address
 from parkingd.system.clock import boot_id, is_clock_set
-lazy from parkingd.peers.discovery.announcement import Announcement
-lazy from parkingd.peers.discovery.mdns import MdnsSource
-lazy from parkingd.peers.discovery.resolver import look_up
-lazy from parkingd.peers.discovery.srv import SrvSource
 
 COMPARED_KEYS = (*FOUNDING_KEYS, *Thresholds._fields)
 """Settings of the lot that a configuration may hold too. `status` warns when they differ."""
@@ -139,8 +137,14 @@ def make_sources(
     if config.peers:
         yield StaticSource(config.peers)
     if config.srv is not None:
+        from parkingd.peers.discovery.resolver import look_up
+        from parkingd.peers.discovery.srv import SrvSource
+
         yield SrvSource(config.srv, partial(look_up, config.srv, config.dns), is_alone)
     if config.mdns:
+        from parkingd.peers.discovery.announcement import Announcement
+        from parkingd.peers.discovery.mdns import MdnsSource
+
         outer = config.advertise
         announcement = Announcement(
             config.cluster,

@@ -2,7 +2,7 @@
 
 import logging
 from collections.abc import Callable, Sequence
-from typing import Final, assert_never
+from typing import TYPE_CHECKING, Final, assert_never
 
 from parkingd.control.server import ControlServer
 from parkingd.daemon.erasure_requests import ErasureRequests
@@ -26,8 +26,10 @@ from parkingd.protocol.wire.messages import Address, Message
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.journal import JournalReader
 from parkingd.system.sdnotify import ServiceManager, status_line
-lazy from parkingd.peers.etcd.client import Etcd
-lazy from parkingd.web.ops.tally import Tally
+
+if TYPE_CHECKING:
+    from parkingd.peers.etcd.client import Etcd
+    from parkingd.web.ops.tally import Tally
 
 OWN_HANDLE: Final = -1
 """The handle of the `Leave` that a signal submits. Its reply is discarded."""

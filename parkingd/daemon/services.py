@@ -4,10 +4,13 @@ Each is imported when it is opened. Together they would add about half to the im
 daemon without them.
 """
 
+# ruff: noqa: PLC0415 - only the configured services are loaded
+
 import asyncio
 import contextlib
 import logging
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from parkingd.config import Config
 from parkingd.config.urls import Port, Urls, urls_of
@@ -27,11 +30,13 @@ from parkingd.protocol.wire.messages import Address
 from parkingd.system.imports import without_module
 from parkingd.web.ops.scrape import DaemonView
 from parkingd.web.ops.tally import Tally
-lazy from parkingd.devices.mqtt.service import MqttService
-lazy from parkingd.peers.etcd.client import Etcd
-lazy from parkingd.web.api.service import ApiService
-lazy from parkingd.web.office.service import OfficeService
-lazy from parkingd.web.ops.service import OpsService
+
+if TYPE_CHECKING:
+    from parkingd.devices.mqtt.service import MqttService
+    from parkingd.peers.etcd.client import Etcd
+    from parkingd.web.api.service import ApiService
+    from parkingd.web.ops.service import OpsService
+
 
 _log = logging.getLogger("parkingd")
 
@@ -72,6 +77,8 @@ class Services:
         """Open the ops port. Returns the counters behind its metrics."""
         if self._config.ops is None:
             return None
+        from parkingd.web.ops.service import OpsService
+
         ops = OpsService(self._calls, self._config.ops, daemon=view, ended=self._ended)
         self.ops = self._listen(ops)
         _log.info("ops_listening", extra={"values": {"address": str(self.ops)}})
@@ -82,6 +89,8 @@ class Services:
         address, credentials = self._config.api, self._credentials
         if address is None or credentials is None or credentials.tokens is None:
             return
+        from parkingd.web.api.service import ApiService
+
         tokens, tls, driver = credentials.tokens, credentials.tls, self._driver
         for warning in tokens.warnings:
             _log.warning("api_tokens", extra={"values": {"warning": warning}})
@@ -105,6 +114,8 @@ class Services:
         config, credentials = self._config, self._credentials
         if config.office is None or credentials is None or credentials.tokens is None:
             return
+        from parkingd.web.office.service import OfficeService
+
         office = OfficeService(
             self._calls,
             config.office,
@@ -126,6 +137,8 @@ class Services:
         credentials = None if self._credentials is None else self._credentials.etcd
         if credentials is None:
             return None
+        from parkingd.peers.etcd.client import Etcd
+
         etcd = Etcd(credentials, self._config.cluster, self._driver.observe_now, self._ended)
         self._cleanup.push_async_callback(etcd.close)
         return etcd
@@ -134,7 +147,7 @@ class Services:
         """Connect, reconnect or disconnect MQTT, as the device settings demand."""
         if self._mqtt is None and devices.mqtt is not None:
             with without_module("dns.resolver"):  # It is large, and paho needs it only for SRV.
-                from parkingd.devices.mqtt.service import MqttService, NodeAccess  # noqa: PLC0415
+                from parkingd.devices.mqtt.service import MqttService, NodeAccess
 
             access = NodeAccess(
                 self._config.cluster,

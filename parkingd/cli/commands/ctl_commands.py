@@ -1,5 +1,7 @@
 """Maps each parkingd-ctl command to its requests, and the response to an exit status."""
 
+# ruff: noqa: PLC0415 - only the chosen command is loaded
+
 import os
 import re
 import time
@@ -37,25 +39,6 @@ from parkingd.protocol.values.limits import HOLD_S_MAX
 from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import ENDED_WAIT_S, await_end
 from parkingd.system.time_zones import stored_zone
-lazy from parkingd.cli.commands.access import change_access
-lazy from parkingd.cli.commands.camera_trial import try_camera
-lazy from parkingd.cli.commands.completion import run_completion
-lazy from parkingd.cli.commands.devices import devices
-lazy from parkingd.cli.commands.doctor import run_doctor
-lazy from parkingd.cli.commands.exporting import run_export
-lazy from parkingd.cli.commands.finding import list_older, run_where
-lazy from parkingd.cli.commands.importing import run_import
-lazy from parkingd.cli.commands.isolating import run_isolate
-lazy from parkingd.cli.commands.joining import run_invite, run_join
-lazy from parkingd.cli.commands.log import run_log
-lazy from parkingd.cli.commands.notify import notify
-lazy from parkingd.cli.commands.plate_list import run_list
-lazy from parkingd.cli.commands.removing import remove_many
-lazy from parkingd.cli.commands.reporting import run_report
-lazy from parkingd.cli.commands.watching import run_watch
-lazy from parkingd.cli.demo.show import run_demo
-lazy from parkingd.cli.top.app import run_top
-lazy from parkingd.client.operations.backup import save_backup, unwritten, write_backup
 
 START_POLL_S: Final = 0.1
 """How often `wait` polls for a daemon that has not started yet."""
@@ -135,10 +118,14 @@ def _exit(session: Session) -> int:
 def _vehicles(session: Session) -> int:
     if session.args.older_than is None:
         return session.emit(session.call("vehicles", {}))
+    from parkingd.cli.commands.finding import list_older
+
     return list_older(session)
 
 
 def _where(session: Session) -> int:
+    from parkingd.cli.commands.finding import run_where
+
     return run_where(session)
 
 
@@ -161,14 +148,20 @@ def _members(session: Session) -> int:
 
 
 def _access(command: str, session: Session) -> int:
+    from parkingd.cli.commands.access import change_access
+
     return change_access(command, session)
 
 
 def _devices(session: Session) -> int:
+    from parkingd.cli.commands.devices import devices
+
     return devices(session)
 
 
 def _notify(session: Session) -> int:
+    from parkingd.cli.commands.notify import notify
+
     return notify(session)
 
 
@@ -176,6 +169,8 @@ def _cameras(session: Session) -> int:
     if session.args.action is None:
         return session.emit(session.call("cameras", {}))
     if session.args.action == "try":
+        from parkingd.cli.commands.camera_trial import try_camera
+
         return try_camera(session)
     answer = session.call("cameras", {"name": session.args.camera})
     if not isinstance(answer, Trouble) and not answer["items"]:
@@ -251,6 +246,8 @@ def _correct(session: Session) -> int:
 
 def _remove(session: Session) -> int:
     if session.args.plate is None:
+        from parkingd.cli.commands.removing import remove_many
+
         return remove_many(session)
     args: dict[str, Any] = {"plate": session.plate}
     for flag, dot in (("dot", session.args.dot), ("exit", session.args.exit)):
@@ -262,6 +259,8 @@ def _remove(session: Session) -> int:
 
 
 def _list(session: Session) -> int:
+    from parkingd.cli.commands.plate_list import run_list
+
     return run_list(session)
 
 
@@ -294,6 +293,8 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
 
 
 def _backup(session: Session) -> int:
+    from parkingd.client.operations.backup import save_backup, unwritten, write_backup
+
     if session.args.file != "-":
         return session.emit(save_backup(session.call_batch, Path(session.args.file).absolute()))
     if session.out.isatty():
@@ -307,50 +308,74 @@ def _backup(session: Session) -> int:
 
 
 def _doctor(session: Session) -> int:
+    from parkingd.cli.commands.doctor import run_doctor
+
     return run_doctor(session)
 
 
 def _invite(session: Session) -> int:
+    from parkingd.cli.commands.joining import run_invite
+
     return run_invite(session)
 
 
 def _join(session: Session) -> int:
+    from parkingd.cli.commands.joining import run_join
+
     return run_join(session)
 
 
 def _isolate(session: Session) -> int:
+    from parkingd.cli.commands.isolating import run_isolate
+
     return run_isolate(session)
 
 
 def _import(session: Session) -> int:
+    from parkingd.cli.commands.importing import run_import
+
     return run_import(session)
 
 
 def _export(session: Session) -> int:
+    from parkingd.cli.commands.exporting import run_export
+
     return run_export(session)
 
 
 def _top(session: Session) -> int:
+    from parkingd.cli.top.app import run_top
+
     return run_top(session, os.environ)
 
 
 def _demo(session: Session) -> int:
+    from parkingd.cli.demo.show import run_demo
+
     return run_demo(session)
 
 
 def _watch(session: Session) -> int:
+    from parkingd.cli.commands.watching import run_watch
+
     return run_watch(session)
 
 
 def _log(session: Session) -> int:
+    from parkingd.cli.commands.log import run_log
+
     return run_log(session)
 
 
 def _report(session: Session) -> int:
+    from parkingd.cli.commands.reporting import run_report
+
     return run_report(session)
 
 
 def _completion(session: Session) -> int:
+    from parkingd.cli.commands.completion import run_completion
+
     return run_completion(session, os.environ)
 
 

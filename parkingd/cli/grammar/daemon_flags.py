@@ -11,7 +11,6 @@ from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.config.options import FILE_FLAG, FILE_VARIABLE, OPTIONS
 from parkingd.errors import UsageError
 from parkingd.peers.secrets.invitation import MARK, is_complete
-lazy from parkingd.cli.grammar.commands import COMMANDS
 
 SUMMARY: Final = "Run one node of a car park that no single machine can take down."
 EXAMPLES: Final = (
@@ -102,6 +101,8 @@ def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
+    from parkingd.cli.grammar.commands import COMMANDS  # noqa: PLC0415 - slow to load
+
     flags = (FILE_FLAG, *(option.flag for option in OPTIONS), *dict(_ACTION_FLAGS))
     if error := _stray_word_error(arguments, word, flags, COMMANDS):
         raise error

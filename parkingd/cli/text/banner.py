@@ -1,9 +1,12 @@
 """The startup banner that parkingd prints on a terminal: its name, addresses and peers."""
 
 import sys
+from typing import TYPE_CHECKING
 
 from parkingd.formats.documents.printable import printable
-lazy from parkingd.daemon.assembly import Started
+
+if TYPE_CHECKING:
+    from parkingd.daemon.assembly import Started
 
 
 def print_banner(started: Started) -> None:

@@ -24,7 +24,6 @@ from parkingd.formats.documents.document_values import ENVELOPE, Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.spreadsheet import escape_formula
 from parkingd.protocol.api.denials import Denial
-lazy from parkingd.cli.text.replica_table import replica_lines
 
 _COLUMNS: Final[Mapping[str, str]] = {
     "VehicleList": "plate since gate entered_at_node dot conflict",
@@ -216,6 +215,9 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
         yield _decision(document, colour)
         return
     if kind == "ReplicaList":
+        # Its typed answers are slow to import, and no other table needs them.
+        from parkingd.cli.text.replica_table import replica_lines  # noqa: PLC0415
+
         yield from replica_lines(document)
         return
     if kind in ("Report", "GateReport", "GroupReport") and document["items"]:

@@ -20,7 +20,6 @@ from urllib.request import Request, urlopen
 from parkingd.devices.notifications.failures import root_cause
 from parkingd.devices.notifications.result import Result
 from parkingd.system.tls import client_context
-lazy from parkingd.devices.notifications.delivery import Delivery
 
 
 def _call(url: str, *, is_check: bool) -> None:
@@ -35,6 +34,9 @@ def _call(url: str, *, is_check: bool) -> None:
 
 
 def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], None]) -> Result:
+    # A heartbeat does not need Apprise.
+    from parkingd.devices.notifications.delivery import Delivery  # noqa: PLC0415
+
     delivery = Delivery(url, on_progress)
     return delivery.send(**message) if message else Result(delivery.service_name)
 

@@ -8,11 +8,11 @@ resolved with only that item in the list.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
+from typing import Any, Final
 
 from parkingd.formats.cameras.messages import ELEMENT_TEXT, Message
 
-_ABSENT = sentinel("_ABSENT")
+_ABSENT: Final = object()
 
 
 def text_at(message: Message, path: str) -> str | None:

@@ -17,7 +17,6 @@ from typing import Any, Final
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket, effective
 from parkingd.core.events.terms import Booking
 from parkingd.core.time.ids import replica_hex
-lazy from parkingd.core.cars.rights import ticket_end_ms
 
 API: Final = "parkingd/v1"
 
@@ -281,6 +280,8 @@ def _distribute_sources(item: Document) -> None:
 def _use_effective_dates(item: Document) -> None:
     """Give the periods of a listed plate the dates on which they apply, and add the end of the
     ticket to the item."""
+    from parkingd.core.cars.rights import ticket_end_ms  # noqa: PLC0415 - slow to load
+
     stored = periods_of(item) if item["until"] or item["later"] else []
     if (periods := effective(stored)) != stored:
         first, *later = map(period_item, periods)

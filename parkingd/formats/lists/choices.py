@@ -7,10 +7,12 @@ list, and its hint has the flags that settle the question, quoted for a shell.
 import re
 import shlex
 from collections.abc import Iterable, Sequence
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from parkingd.errors import UsageError
-lazy from parkingd.protocol.api.list_table import ListTable
+
+if TYPE_CHECKING:  # Every command loads this module, and dataclasses are slow to load.
+    from parkingd.protocol.api.list_table import ListTable
 
 DAY_FIRST: Final = "day-first"
 MONTH_FIRST: Final = "month-first"

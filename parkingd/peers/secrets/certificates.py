@@ -7,9 +7,6 @@ from base64 import b64decode
 from pathlib import Path
 from typing import Final
 
-# It is slow to load. A node that has a certificate makes its first call during the start.
-lazy from cryptography import x509
-
 from parkingd.errors import ConfigError
 
 _PEM: Final = re.compile(rb"-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----([^-]+)-----END ")
@@ -53,6 +50,9 @@ def expiry_s(path: Path, *, is_bundle: bool = False) -> int | None:
     """The Unix time at which the certificates of this file stop working; None if it has none that
     can be read. A chain expires with its first certificate to expire. A bundle of authorities
     expires with its last one, because it may keep an old authority beside its successor."""
+    # It is slow to load. A node that has a certificate makes its first call during the start.
+    from cryptography import x509  # noqa: PLC0415
+
     try:
         encoded = [_without_trust(b64decode(text)) for text in _PEM.findall(path.read_bytes())]
         with warnings.catch_warnings(action="ignore"):  # Some public authorities have the serial 0.

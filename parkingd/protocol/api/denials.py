@@ -1,9 +1,10 @@
 """The codes for denying a car. `parkingd-ctl` imports this module, so it must load quickly."""
 
 from enum import StrEnum
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-lazy from parkingd.core.lot.groups import KeptSpaces
+if TYPE_CHECKING:
+    from parkingd.core.lot.groups import KeptSpaces
 
 
 class Denial(StrEnum):

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 import tomllib
+import types
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -46,7 +47,9 @@ def daemon(monkeypatch: pytest.MonkeyPatch) -> Callable[[Run], None]:
     """Replace the daemon with a stub."""
 
     def replace(run: Run) -> None:
-        monkeypatch.setattr("parkingd.cli.parkingd.run_daemon", lambda config, *_: run(config))
+        stand_in = types.ModuleType("parkingd.daemon.daemon")
+        stand_in.run_daemon = lambda config, *_: run(config)  # type: ignore[attr-defined]
+        monkeypatch.setitem(sys.modules, "parkingd.daemon.daemon", stand_in)
 
     return replace
 

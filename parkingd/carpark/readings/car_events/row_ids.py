@@ -1,11 +1,13 @@
 """The request id of an imported row: a hash of its content."""
 
 from hashlib import blake2b
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import REQUEST_ID_BYTES
-lazy from parkingd.protocol.api.list_arguments import ImportRow
+
+if TYPE_CHECKING:  # parkingd-ctl loads this module, and need not load the commands.
+    from parkingd.protocol.api.list_arguments import ImportRow
 
 _new_hash: Final = blake2b(digest_size=REQUEST_ID_BYTES).copy
 

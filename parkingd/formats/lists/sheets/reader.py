@@ -31,7 +31,6 @@ from parkingd.formats.lists.sheets.appearance import Appearance, MergedRange
 from parkingd.formats.lists.sheets.ods import OdsFile
 from parkingd.formats.lists.sheets.rows import HIDDEN_SHEET, UNSEEN_FORMATS, SheetRow, shown_rows
 from parkingd.formats.lists.sheets.xlsx import XlsxFile
-lazy from parkingd.formats.lists.sheets.xls import XlsFile
 
 
 def _limit(kind: int, value: int) -> None:
@@ -42,6 +41,8 @@ def _limit(kind: int, value: int) -> None:
 
 def _opened(content: bytes) -> Callable[[str], Appearance]:
     if not content.startswith(b"PK"):
+        from parkingd.formats.lists.sheets.xls import XlsFile  # noqa: PLC0415 - slow, and rare
+
         return XlsFile(content).appearance
     archive = ZipFile(io.BytesIO(content))
     return (
