@@ -10,6 +10,7 @@ Invariants: every misuse raises a UsageError with a hint; flags cannot be abbrev
 
 import argparse
 import difflib
+import sys
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final, NamedTuple, NoReturn
@@ -82,6 +83,15 @@ class HelpPage(NamedTuple):
     table: Table = ()
 
 
+class _Formatter(argparse.HelpFormatter):
+    """argparse uses this only to check the declarations of flags; `as_text` formats the help."""
+
+    if sys.version_info < (3, 15):
+
+        def _set_color(self, color: bool) -> None:
+            """Python 3.14 would load its colours here, which delays every command by 15 ms."""
+
+
 class FlagParser(argparse.ArgumentParser):
     """An argparse parser that raises UsageError, suggests corrections and shows examples first."""
 
@@ -96,7 +106,11 @@ class FlagParser(argparse.ArgumentParser):
         table: Table = (),
     ) -> None:
         super().__init__(
-            prog=program, usage=f"{program} {arguments}", allow_abbrev=False, add_help=False
+            prog=program,
+            usage=f"{program} {arguments}",
+            allow_abbrev=False,
+            add_help=False,
+            formatter_class=_Formatter,
         )
         self._summary = summary
         self._examples = tuple(examples)
