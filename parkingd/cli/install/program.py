@@ -116,9 +116,11 @@ def _copy_file(source: Path, target: Path) -> None:
 
 
 def _system_python() -> Path:
-    for folder in ("/usr/bin", "/usr/local/bin", Path(sys.base_prefix, "bin").resolve()):
+    """The interpreter for the service, by its real path. A link may be in a home folder, and an
+    environment that is made through a link may not find the standard library."""
+    for folder in ("/usr/bin", "/usr/local/bin", f"{sys.base_prefix}/bin"):
         if (path := Path(folder, _PYTHON)).exists() and not is_hidden(path):
-            return path
+            return path.resolve()
     raise ConfigError(
         f"this machine has no {_PYTHON} outside the home folders, which the service cannot read",
         f"install {_PYTHON} for all users, for example in /usr/local/bin",

@@ -546,7 +546,7 @@ def test_the_remedy_for_a_removed_python_works_as_printed(site: Site) -> None:
     old = Path(one.machine.run("readlink -f /usr/local/bin/python3"))
     one.machine.run(f"cd {old.parent}; cp {old} python3.99; ln -sf python3.99 python3")
     until(lambda: "python_replaced" in one.ask("status")["warning_codes"], "a warning", START_S)
-    one.machine.run(f"rm /usr/local/bin/{old.name}")
+    one.machine.run(f"mv {old} {old}.moved; ln -sf {old}.moved /usr/local/bin/{old.name}")
     (remedy,) = re.findall("`(.*)`", one.refused("sudo parkingd-ctl doctor"))
     assert remedy in one.refused("sudo parkingd install")
     one.attempt("sudo systemctl restart parkingd")
