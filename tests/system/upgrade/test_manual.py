@@ -69,6 +69,8 @@ def site(previous: Release) -> Iterator[list[Clone]]:
         for it in site:
             # A slow disk needs a minute to delete the copies of the programs.
             it.machine.shell("mount --types tmpfs --options mode=755 tmpfs /opt")
+            # The previous installer uses Python through its link, and seeks the library beside it.
+            it.machine.shell("ln -s /python/lib/python3.* /usr/local/lib")
             it.check_out(previous.python)
         install = ". .venv/bin/activate; pip install .; parkingd install --no-mdns"
         one.type(f"{install} --name lane-1 --spaces 100 --gates 2")
