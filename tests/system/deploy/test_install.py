@@ -40,7 +40,9 @@ pytestmark = [pytest.mark.needs_containers, pytest.mark.timeout(1_200)]
 PAGE = ROOT / "docs/start/install.md"
 UPGRADING = ROOT / "docs/operate/upgrading.md"
 SHARED, RELAY, EXIT_RELAY = "10.0.0.100", "10.0.0.21", "10.0.0.22"
-PACKAGES = "sudo keepalived curl"
+PACKAGES = "sudo keepalived curl python3-venv"
+DEBIAN_PYTHON = "3.11"
+"""The previous release starts on this Python, as it does on an ordinary site."""
 TRIAL = """\
 name = "lane-1"
 spaces = 100
@@ -85,7 +87,8 @@ class Terminal:
         self.machine = machine
 
     def attempt(self, lines: str, stdin: str = "") -> tuple[int, str]:
-        script = f"exec 2>&1; cd ~/parkingd; PATH=$PWD/.venv/bin:$PATH\n{as_typed(lines)}"
+        activate = "test ! -e .venv || . .venv/bin/activate"
+        script = f"exec 2>&1; cd ~/parkingd; {activate}\n{as_typed(lines)}"
         words = ("exec", "--interactive", "--user=tech", self.machine.name, "bash", "-c", script)
         ended = self._engine.attempt(*words, stdin=stdin, timeout_s=BUILD_S)
         print(f"$ {lines}\n{ended.stdout[-3_000:]}")
@@ -176,7 +179,8 @@ def images(engine: Engine, base: str, tmp_path_factory: pytest.TempPathFactory) 
     folder = tmp_path_factory.mktemp("install")
     download(folder / "wheels")
     unpack(PREVIOUS, folder / "previous")
-    download(folder / "wheels", lock=folder / "previous/requirements.lock")
+    for flags in ((), ("--python-version", DEBIAN_PYTHON)):
+        download(folder / "wheels", *flags, lock=folder / "previous/requirements.lock")
     ignored = shutil.ignore_patterns("__pycache__")
     for name in ("parkingd", "docs/man", "examples/systemd"):
         shutil.copytree(ROOT / name, folder / "clone" / name, ignore=ignored)
@@ -395,7 +399,7 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
     for it in both:
         engine.run("cp", tmp_path / "previous", f"{it.machine.name}:/previous")
         it.type("mkdir ~/new; mv * ~/new; cp -r /previous/* .")
-        it.type("python3 -m venv .venv; .venv/bin/pip install --quiet .")
+        it.type(f"python{DEBIAN_PYTHON} -m venv .venv; .venv/bin/pip install --quiet .")
         it.type("rm -r $(ls /previous); cp -r ~/new/* .")  # `git pull` also leaves build/.
     one.type(f"parkingd install --name lane-1 --spaces 2000 --gates 2 --address {SHARED}")
     entrance, _ = blocks(PAGE, "toml")[0].split("[gates.2]")
