@@ -140,6 +140,12 @@ def test_a_report_has_the_bytes_that_the_previous_release_reads(state: State, go
     assert (type(arrived), arrived) == (type(state), state)
 
 
+@pytest.mark.parametrize("api", [None, ApiPort(65_536, False)], ids=["none", "no valid port"])
+def test_a_machine_without_an_api_port_arrives_without_one(api: ApiPort | None) -> None:
+    machine = Machine("shared", True, (), "unable", "", "", False, api, ())
+    assert received(flat(machine)).state.api is None
+
+
 def test_a_member_of_this_level_gets_the_typed_form() -> None:
     report = DeviceReport("a", 1, 1, 0, 1, EmptySlot())
     assert type(received(previous_release.report_for(LEVEL, report))) is DeviceReport

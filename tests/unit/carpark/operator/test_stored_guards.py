@@ -69,6 +69,7 @@ def test_admission_that_version_0_6_0_has_restated_keeps_its_value_and_hours(mod
     assert _stored(b, "admit") == "known"
     assert _ask(b, ReadLot()).admit_hours == before.admit_hours is not None
     assert len(b.lines("setting")) == 1
+    assert next(it for it in _ask(b, ReadSettings()).items if it.key == "admit-hours").by == "a"
 
 
 def test_a_node_of_the_mode_strong_denies_cars_under_the_guard_of_a_later_version() -> None:

@@ -4,11 +4,12 @@ import pytest
 
 from parkingd.carpark.routing.delegated_forms import answer_of, outcome_of
 from parkingd.core.events.terms import Terms
+from parkingd.core.remarks import Coded
 from parkingd.protocol.api import other_plates as said
 from parkingd.protocol.api.commands import AskToEnter
 from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.wire import previous_release
-from tests.support.plate_sentences import OWN, SENTENCES
+from tests.support.plate_sentences import OTHER, OWN, SENTENCES
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.watching import serves
 
@@ -22,6 +23,16 @@ def test_a_delegated_answer_keeps_the_code_by_which_a_plate_is_withheld(sentence
     arrived = outcome_of(plain, AskToEnter(OWN, 1, None))
     assert said.withhold(arrived.hint) == for_lanes
     assert list(map(said.withhold, arrived.warnings)) == ["repeated", for_lanes]
+
+
+def test_only_a_warning_about_a_substitute_plate_gives_a_near_match() -> None:
+    substitutes = (said.counted_as(OWN, OTHER), said.same_holder(OWN, OTHER))
+    assert [said.near_match_in(["repeated", it]) for it in substitutes] == [(OWN, OTHER)] * 2
+    assert said.near_match_in(SENTENCES.keys() - substitutes) is None
+
+
+def test_a_sentence_that_names_no_other_plate_sends_no_code() -> None:
+    assert said.codes_of([Coded("the lot is closed at every gate", "all_gates_closed")]) == ()
 
 
 def test_a_visitor_of_a_full_group_keeps_the_reason() -> None:

@@ -363,6 +363,8 @@ def test_a_full_etcd_refuses_a_car_that_it_has_not_recorded_and_still_serves_rea
     response = a.answer(handle)
     assert isinstance(response, Failure)
     assert response.code == "engine_full"
+    a.submit(ReadLot())
+    assert a.consults == []  # The node pauses before its next round.
     a.reaches_etcd = True
     stage.pass_ms(300)
     assert inside(a) == 0
