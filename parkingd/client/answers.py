@@ -310,7 +310,7 @@ class UnmatchedList(ListAnswer[UnmatchedExit]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LaterPeriod:
-    """A future period of a known plate. At its start it takes the place of the one before."""
+    """A ticket or a block of a known plate."""
 
     access: str
     until: datetime | None
@@ -323,6 +323,7 @@ class LaterPeriod:
     permit: str
     holder: str
     block_source: str | None = None
+    is_booking: bool | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -337,7 +338,7 @@ class Booking:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ListedPlate:
-    """An entry of the list of known plates: its present period, or else the next or the last."""
+    """A known plate, with the entry that decides now, or else its next or last ticket."""
 
     plate: str
     access: str
@@ -353,8 +354,8 @@ class ListedPlate:
     permit: str = ""
     holder: str = ""
     block_source: str | None = None
+    is_booking: bool | None = None
     later: tuple[LaterPeriod, ...] = ()
-    parts: tuple[LaterPeriod, ...] | None = None
     bookings: tuple[Booking, ...] | None = None
     ticket_ends: datetime | None = None
     state: str | None = None
@@ -362,10 +363,20 @@ class ListedPlate:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class Outlook:
+    """What the list of known plates means for one car."""
+
+    state: str
+    until: datetime | None
+    next_state: str | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class PlateList(ListAnswer[ListedPlate]):
     """The list of known plates."""
 
     items: tuple[ListedPlate, ...]
+    outlook: Outlook | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -814,6 +825,26 @@ class SettingChange:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class PlateEntry:
+    """A ticket or a block of a known plate."""
+
+    plate: str
+    access: str
+    until: datetime | None
+    group: str
+    reason: str
+    valid_from: datetime | None
+    days: str
+    hours: str
+    zone: str
+    permit: str
+    holder: str
+    block_source: str | None = None
+    is_booking: bool | None = None
+    decides: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Change(Answer):
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
@@ -823,6 +854,7 @@ class Change(Answer):
     remarks: tuple[Remark, ...] = ()
     what: str = ""
     settings: tuple[SettingChange, ...] = ()
+    entries: tuple[PlateEntry, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

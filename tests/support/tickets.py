@@ -1,6 +1,6 @@
 """Writes and reads the ticket of one plate at a scripted node. Days count from today."""
 
-from parkingd.core.cars.plate_list import ticket_of
+from parkingd.core.cars.key_entries import ticket_of
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.commands import (

@@ -48,9 +48,9 @@ def _sole_match(
     plates, stays = state.plate_list, state.stays
     if state.metadata.near_match in (OFF, LOOK_ALIKES):
         return None
-    if plates.entries_matching(best) or stays.visible(best):
+    if plates.has_car(best) or stays.visible(best):
         return None
-    listed = [it for it in others if plates.entries_matching(it)]
+    listed = [it for it in others if plates.has_car(it)]
     if len(listed) != 1 or counted_key(shared, best, None, is_entry=is_entry) != best:
         return None
     (match,) = listed

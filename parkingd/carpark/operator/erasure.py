@@ -66,7 +66,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         return invalid_plate(text)
     state = shared.replica.state
     stays = state.stays
-    listed = [entry.plate for entry in state.plate_list.entries_matching(plate)]
+    listed = [entry.plate for view in state.plate_list.views(plate) for entry in view.stored]
     others = (
         without_region(plate),
         legacy_key(text) or plate,
@@ -108,8 +108,8 @@ def _holders_warnings(plates: PlateList, erased: list[str], now_ms: int) -> list
     def others_of(holder: str) -> Iterator[tuple[str, list[Ticket]]]:
         return ((key, it) for key, it in plates.of_holder(holder, now_ms) if key not in erased)
 
-    periods = (plates.tickets(key, now_ms) for key in erased)
-    warnings = (it for before in periods for it in other_entries(before, (), others_of, now_ms))
+    entries = (plates.tickets(key, now_ms) for key in dict.fromkeys(erased))
+    warnings = (it for before in entries for it in other_entries(before, (), others_of, now_ms))
     return list(dict.fromkeys(warnings))
 
 

@@ -43,16 +43,15 @@ def _print_format(session: Session, known: KnownList) -> None:
     lines = [f"{session.args.file}: {count}, {known.form}"]
     first = next((row for row in rows if isinstance(row, PlateRow)), None)
     if first is not None:
-        entry = f"line {first.line}: {first.plate} " + (
-            "is denied" if first.is_denied else "is known"
-        )
-        entry += f", in group {first.group}" if first.group else ""
-        if first.until_ms is not None:
-            entry += f", until {local_time(rfc3339(first.until_ms))}"
-        if first.terms.from_ms is not None:
-            entry += f", from {local_time(rfc3339(first.terms.from_ms))}"
-        if first.terms.is_weekly:  # The zone is empty if the row names none.
-            entry += f", {first.terms.schedule}".removesuffix(" ()")
-        entry += f", with the permit {first.terms.permit}" if first.terms.permit else ""
-        lines.append(entry)
+        entry = first.ticket
+        text = f"line {first.line}: {first.plate} is {'denied' if entry.is_denied else 'known'}"
+        text += f", in group {entry.group}" if entry.group else ""
+        if entry.until_ms is not None:
+            text += f", until {local_time(rfc3339(entry.until_ms))}"
+        if entry.from_ms is not None:
+            text += f", from {local_time(rfc3339(entry.from_ms))}"
+        if entry.terms.is_weekly:  # The zone is empty if the row names none.
+            text += f", {entry.terms.schedule}".removesuffix(" ()")
+        text += f", with the permit {entry.permit}" if entry.permit else ""
+        lines.append(text)
     print("\n  ".join(map(message, lines)), file=session.err, flush=True)

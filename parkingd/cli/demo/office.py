@@ -20,7 +20,7 @@ from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.time.zones import DAY_MS
-from parkingd.formats.lists.import_rows import period_rows
+from parkingd.formats.lists.import_rows import list_row
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.clock import wall_ms
 
@@ -60,7 +60,7 @@ class DemoOffice:
         rows = []
         for row, (plate, holder) in enumerate((holders | {DRIVER: "Example Ltd"}).items(), 1):
             until_ms = wall_ms() + (7 + row % 358) * DAY_MS
-            rows += period_rows(row, plate, [Ticket(until_ms=until_ms, holder=holder)])
+            rows.append(list_row(row, plate, Ticket(until_ms=until_ms, holder=holder)))
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             self._lanes.call(NAMES[0], "list_rows", {"rows": rows[start : start + IMPORT_ROWS_MAX]})
         self._lanes.call(NAMES[0], "set_admit", {"admit": "known"})

@@ -75,6 +75,9 @@ _TABLE_COLUMNS: Final[Mapping[str, str]] = {
 }
 """The columns of tables, which differ from those of TSV for a few kinds."""
 
+_ENTRY_COLUMNS: Final = (*_TABLE_COLUMNS["PlateList"].split()[:-2], "decides")
+"""The columns of the entries that a plate has after a change."""
+
 _RARE_COLUMNS: Final = frozenset(
     {"holder", "permit", "valid_from", "days", "hours", "zone", "probably_gone", "conflict"}
 )
@@ -224,10 +227,20 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
         yield from _report_table(document)
         return
     columns = _columns(document, _TABLE_COLUMNS)
-    if columns is None:
-        yield from _object_table(document, colour)
+    if columns is not None:
+        yield from _list_table(document, columns, _table_items(document), colour)
         return
-    items = _table_items(document)
+    yield from _object_table(document, colour)
+    if entries := document.get("entries") if kind == "Change" else None:
+        marked = [it | {"decides": "now" if it["decides"] else ""} for it in entries]
+        yield ""
+        yield from _list_table(document, _ENTRY_COLUMNS, marked, colour)
+
+
+def _list_table(
+    document: Document, columns: Sequence[str], items: list[Document], colour: bool
+) -> Iterator[str]:
+    kind = document["kind"]
     unused = {
         it for it in _RARE_COLUMNS.intersection(columns) if not any(row.get(it) for row in items)
     }
@@ -323,6 +336,8 @@ def _is_shown(field: str, value: object) -> bool:
     if field.partition(".")[0] in _HIDDEN or field.endswith(
         (".warnings", "time_zone_rule", "needs_version")
     ):
+        return False
+    if field == "entries" and isinstance(value, list):  # They get a table of their own.
         return False
     if field == "versions" and isinstance(value, list):
         return len(value) > 1

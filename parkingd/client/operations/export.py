@@ -31,7 +31,7 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document 
 def export_list(
     ask: Ask, write: Callable[[str], None], group: str | None, spreadsheet: str | None = None
 ) -> Document | Trouble:
-    """Write the periods of the known plates, or of one group, as CSV that ``list import`` reads.
+    """Write the entries of the known plates, or of one group, as CSV that ``list import`` reads.
     ``spreadsheet``: the separator's name, for a file with local times and a byte order mark."""
     separator = ";" if spreadsheet == "semicolon" else ","
     byte_order_mark = "\ufeff" if spreadsheet else ""
@@ -42,8 +42,8 @@ def export_list(
         return _local_limit(text, is_end=key == "until") if is_local else printable(text)
 
     def take(items: list[Document]) -> None:
-        periods = (item | period for item in items for period in (item, *item["later"]))
-        rows = ([cell(key, it[key] or "") for key in LIST_COLUMNS] for it in periods)
+        entries = (item | entry for item in items for entry in (item, *item["later"]))
+        rows = ([cell(key, it[key] or "") for key in LIST_COLUMNS] for it in entries)
         lines.extend(csv_line(row, separator) for row in rows)
         write("".join(f"{line}\n" for line in lines))
         lines.clear()

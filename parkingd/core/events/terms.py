@@ -45,7 +45,7 @@ _CLOCK: Final = re.compile(r"([0-9]{1,2})(?:[:.]([0-5][0-9]))?")
 
 
 class Booking(NamedTuple):
-    """The group and the wall milliseconds that a booking asked for: see `core.cars.bookings`."""
+    """The group and the wall milliseconds that a booking asked for. Its start names the booking."""
 
     group: str
     from_ms: int
@@ -68,10 +68,10 @@ class Terms(NamedTuple):
     holder: str = ""
     """Whose ticket it is. No rule depends on it."""
     booking: Booking | None = None
-    """The booking of which the entry is a piece. Read it through `Ticket.booked`."""
+    """What the entry asked for, if it is a booking. Read it through `Ticket.booked`."""
     block_source: str = ""
-    """What has set the entry, if it is a block: see `core.cars.blocks`. The field means nothing in
-    a period that allows the plate, although a stored period may have it."""
+    """The owner of a block: see `Ticket.owner`. In storage, an owner also marks a ticket or a block
+    as independent: see `core.cars.timeline`."""
     unknown: tuple[object, ...] = ()
     """The fields that a later version has appended. They are stored, and have no effect."""
 

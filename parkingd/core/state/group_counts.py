@@ -215,7 +215,7 @@ class GroupCounts:
         if not counted:
             return
         plate = stays.stays_of(slot)[-1].plate if slot in stays.erased else slot
-        self._note_span(*rights_span(plates, plate, now_ms), slot)
+        self._note_span(*rights_span(plates.views(plate), now_ms), slot)
         rights = rights_of(plates, plate, now_ms)
         if not rights.permit:
             self._count(slot, rights.group, len(counted))

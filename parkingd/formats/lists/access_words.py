@@ -18,7 +18,7 @@ class Access(Enum):
 
     ALLOW = "allow"
     TAUGHT_ALLOW = "taught allow"
-    """The car may come in by a flag's word: see `core.cars.blocks`."""
+    """The car may come in by a word that a flag explains."""
     DENY = "deny"
     TAUGHT_DENY = "taught deny"
     """The car is blocked by a flag's word."""

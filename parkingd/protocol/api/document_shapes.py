@@ -67,7 +67,7 @@ class UnmatchedExit:
 
 @frozen
 class LaterPeriod:
-    """A future period of a known plate. At its start it takes the place of the one before."""
+    """A ticket or a block of a known plate."""
 
     access: str
     until: WallMs | None
@@ -81,6 +81,7 @@ class LaterPeriod:
     holder: str
     block_source: Omitted[str] = field(default=None, kw_only=True)
     """As in `ListedPlate`."""
+    is_booking: Omitted[bool] = field(default=None, kw_only=True)
 
 
 @frozen
@@ -96,7 +97,7 @@ class Booking:
 
 @frozen
 class ListedPlate:
-    """An entry of the list of known plates: its present period, or else the next or the last."""
+    """A known plate, with the entry that decides now, or else its next or last ticket."""
 
     plate: str
     access: str
@@ -117,15 +118,15 @@ class ListedPlate:
     """A permit of several plates, of which one may be inside."""
     holder: str = ""
     block_source: Omitted[str] = None
-    """What has set a block: ``word`` for a word that a flag of an import explains, or else
-    ``explicit``. A block may have none."""
+    """Who owns a block: ``person``, or ``file:`` and the group and column of an import. A block of
+    an earlier version has ``explicit``, ``word`` or none."""
+    is_booking: Omitted[bool] = None
     later: tuple[LaterPeriod, ...] = ()
-    parts: Omitted[tuple[LaterPeriod, ...]] = None
-    """If a later period has extended or shortened another: all periods as they were given."""
+    """The plate's other entries, which may overlap this one."""
     bookings: Omitted[tuple[Booking, ...]] = None
-    """The bookings to which some of the periods belong."""
+    """What the plate's bookings have asked for."""
     ticket_ends: WallMs | None = None
-    """When the last period that allows the plate ends; null if it has no end, or there is none."""
+    """When the plate's last ticket ends; null if it has no end, or there is none."""
     state: Omitted[str] = None
     """In `office` and `search`: ``valid``, ``blocked``, ``expired``, ``not_begun`` or
     ``outside_hours``."""
@@ -411,23 +412,16 @@ class Event(PastEvent):
 
 @frozen
 class PreviewedPlate(LaterPeriod):
-    """A row for `list_rows`: one period as it will be. Send those of a plate in one request."""
+    """A row for `list_rows`. Send those of a plate in one request."""
 
     plate: str
-
-
-@frozen
-class PreviewedRemoval:
-    """The arguments of a `list_remove`. After the rows, it may find nothing left to remove."""
-
-    plate: str
-    period: WallMs | None
-    exact: Omitted[bool] = None
+    change: str
+    """``add`` or ``drop``."""
 
 
 @frozen
 class PreviewedChange:
-    """The periods of a plate before and after an import."""
+    """The entries of a plate before and after an import."""
 
     plate: str
     change: str
@@ -481,8 +475,9 @@ class ListPreview:
     """What a file of known plates holds."""
 
     items: tuple[PreviewedPlate, ...]
+    """The entries to drop and to add, in the order in which to send them."""
     left_out: tuple[outcomes.RowFailure, ...]
-    """The lines that are invalid, have no car, or repeat a plate."""
+    """The lines that are invalid, ignored, or have no car."""
     columns: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """For each field that is read, the name of its column."""
     unused: tuple[str, ...]
@@ -495,9 +490,13 @@ class ListPreview:
     """The columns that name the cars, each with ``plate`` or ``tag``. To add one, choose all."""
     offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
     """The columns without a certain meaning, each with the guess ``holder`` or ``ignore``."""
-    removals: tuple[PreviewedRemoval, ...]
-    early_removals: int
-    """How many of the first ``removals`` make room for the rows. Send the others last."""
+    last_removals: int
+    """How many of the last ``items`` remove tickets that the file lacks. Omit them if a row has
+    failed, because that row may be the holder's new plate."""
+    plates: int
+    """How many plates of the file can be imported."""
+    blocked: int
+    """How many of these the file blocks."""
     changes: tuple[PreviewedChange, ...]
     unchanged: int
     header: tuple[ListColumn, ...]

@@ -100,14 +100,15 @@ LOOK_UPS_MAX: Final = 64
 HELLO_PEERS_MAX: Final = 200
 """Addresses that one hello passes on: the members of the largest cluster."""
 
-PERIODS_MAX: Final = 16
-"""Present and future periods of one known plate: enough for a year of monthly tickets."""
+ENTRIES_MAX: Final = 250
+"""The most tickets of one known plate, and the most blocks: enough for a booking on every working
+day of a year. One request of `IMPORT_ROWS_MAX` rows can drop and add them all."""
 
 LISTED_MAX: Final = 20_000
 """The most plates on the list of known plates, which take 8 MB. Half as many are too few for the
 staff of a large company. With twice as many, reading the list delays heartbeats by 50 ms."""
-ALL_PERIODS_MAX: Final = 2 * LISTED_MAX
-"""If the list has this many periods, a plate can get only its first one."""
+ALL_ENTRIES_MAX: Final = 2 * LISTED_MAX
+"""If the list has this many entries, a plate can get only its first ticket and its first block."""
 
 GROUPS_MAX: Final = 10_000
 """Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""

@@ -1,22 +1,46 @@
-"""Translates to and from the wire forms of version 0.8.0, which runs beside this version.
+"""Translates to and from the forms of version 0.8.0, which runs beside this version.
 
 THIS MODULE GOES WITH THE NEXT RELEASE, together with every line that names it. The message kind 25
 is then retired.
 
-Version 0.8.0 differs in two ways:
+Version 0.8.0 differs in three ways:
 
 - It sends sentences without codes, and recognises them by their words. So `with_codes` recognises
   them too, and those sentences must not be reworded while this module exists: the sentences of
   `api.other_plates`, `device_refusals.certificate_offer` and `damage_repair.INCOMPLETE`.
 - It sends every kind of report in one flat record, the fields of a camera, as the message kind 25.
   It relays reports in that form too, so a report may come back from it with a shorter text.
+- It reads the entries of a known plate as a timeline, in which they cannot overlap. This module
+  writes timelines; `core.cars.timeline` reads them, and stays.
 """
 
 import re
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import replace
-from typing import Final, NamedTuple
+from itertools import product
+from typing import Final, NamedTuple, Self
 
+from parkingd.core.cars.key_entries import KeyEntries, is_independent, ticket_of
+from parkingd.core.cars.tickets import (
+    ANY_FILE,
+    BY_WORD,
+    EXPLICIT,
+    FILE,
+    NEVER_MS,
+    PERSON,
+    Ticket,
+    precedence,
+    uncovered,
+)
+from parkingd.core.cars.timeline import FILE_IN_TIMELINE
+from parkingd.core.events.records import Listed
+from parkingd.core.events.terms import group_key
 from parkingd.core.lot.devices import CameraPlace
+from parkingd.core.lot.groups import is_same_group
+from parkingd.core.lot.levels import level_of
+from parkingd.core.lot.metadata import LotMetadata
+from parkingd.core.remarks import Coded
+from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.values.sent_drivers import SentDrivers
 from parkingd.protocol.wire import checks, messages, sentence_codes
 from parkingd.protocol.wire.layout import (
@@ -302,3 +326,174 @@ def _typed(flat: _Flat) -> State:
             return EmptySlot()
         case _:
             raise checks.malformed("report kind")
+
+
+# --- the list of known plates ------------------------------------------------------------------
+
+UPGRADE_FIRST: Final = "upgrade_first"
+_PERIODS_MAX: Final = 16
+"""The most entries of a plate in version 0.8.0, whose decisions slow down with their square."""
+
+
+class OldMembers(NamedTuple):
+    """The members that run version 0.8.0, or are absent with it. While there is one, a node stores
+    the entries of a plate as a timeline."""
+
+    names: tuple[str, ...]
+
+    @classmethod
+    def of(cls, metadata: LotMetadata, running: Mapping[str, int], own_name: str) -> Self | None:
+        """``running`` has the level in the hello of each running member, which is newer than the
+        record. None: there is no such member."""
+        roster = metadata.names.keys() - metadata.released
+        recorded = {metadata.name_of(it) for it in roster if level_of(metadata, it) <= _LEVEL}
+        names = recorded - {own_name, *running} | {it for it in running if running[it] <= _LEVEL}
+        return cls(tuple(sorted(names))) if names else None
+
+    @property
+    def booking_clipped(self) -> str:
+        """The warning that a booking lacks the time of other entries."""
+        return self._upgrade_first("the booking is clipped, because it overlaps another entry")
+
+    def storable(
+        self, view: KeyEntries, wanted: list[Ticket], elsewhere: Sequence[Ticket], now_ms: int
+    ) -> list[Ticket]:
+        """The timeline for the wanted entries of a key. A new block takes the time of tickets, and
+        a booking yields to every other entry. Raises ValueError for any other overlap.
+        ``elsewhere``: the entries of the other keys that may be the same car."""
+        before = view.tickets(now_ms)
+        wanted = [_with_old_source(it) if it not in before else it for it in wanted]
+        new = [it for it in wanted if it not in before]
+        if not new and any(map(is_independent, view.stored)):
+            return wanted
+        running = [it for it in wanted if it.end > now_ms]
+        if not running:
+            return sorted(wanted, key=lambda it: it.end)[-1:]
+        fixed = sorted((it for it in running if not it.booked), key=lambda it: it not in new)
+        fixed.sort(key=_strength)
+        expired = [
+            ticket
+            for ticket in map(ticket_of, unchanged_entries(view, {*wanted} - {*running}, now_ms))
+            if all(ticket.end <= it.start for it in fixed)
+        ]
+        bookings = _bookings_in_order(before, running, new)
+        parts = _without_overlaps([*fixed, *expired, *bookings], now_ms)
+        is_too_long = len(parts) > max(len(before), _PERIODS_MAX)
+        if _has_conflict(fixed, new, elsewhere, now_ms):
+            raise ValueError(self._upgrade_first("the entries of this plate would overlap"))
+        if is_too_long and not all(it.is_denied for it in new):
+            raise ValueError(
+                self._upgrade_first(f"the plate would have over {_PERIODS_MAX} entries")
+            )
+        return [*expired, *parts]
+
+    def _upgrade_first(self, start: str) -> str:
+        names = ", ".join(self.names)
+        text = (
+            f"{start}, and {names} still has version 0.8.0: upgrade it first, or run"
+            f" `parkingd-ctl members forget {self.names[0]}` if it will not return"
+        )
+        return Coded(text, UPGRADE_FIRST, names=names)
+
+
+def unchanged_entries(view: KeyEntries, wanted: Set[Ticket], now_ms: int) -> list[Listed]:
+    """The stored entries that stay in the wanted timeline. An entry that the old timeline has cut
+    would regain its dates, and one from a fast clock could hide a new one."""
+    stored = {it for it in view.stored if is_independent(it) or physical_ms(it.time) <= now_ms}
+    return [it for it, ticket in view.applying if ticket in wanted and it in stored]
+
+
+def stored_source(entry: Ticket) -> str:
+    """The `Terms.block_source` of this entry in a timeline."""
+    source = _with_old_source(entry).block_source
+    return FILE_IN_TIMELINE + source.removeprefix(FILE) if source.startswith(FILE) else source
+
+
+class ListedTimelines:
+    """The columns of one page of `list` that a client of version 0.8.0 reads. That client ends
+    each entry of a row where the next one begins."""
+
+    def __init__(self) -> None:
+        self.periods: list[tuple[object, ...]] = []
+        """The index of a row, and the `Ticket.known_values` of each entry that follows it."""
+        self.sources: list[tuple[object, ...]] = []
+        """The index of a row, and the `Ticket.block_source` of each of its entries."""
+
+    def first_entries(self, index: int, entries: list[Ticket], now_ms: int) -> list[Ticket]:
+        """The entry for each row of a plate, whose first row has this index.
+
+        A plate has one row, in which each entry has the dates on which it decides. If days and
+        hours make that impossible, each entry gets a row. The blocks then come last, because an
+        import of that version sees only the last row."""
+        timelines = [entries[:1]]
+        if len(entries) > 1 and (running := [it for it in entries if it.end > now_ms]):
+            running.sort(key=_strength)
+            if any(_hides_hours(it, running[n + 1 :], now_ms) for n, it in enumerate(running)):
+                timelines = [[it] for it in sorted(running, key=lambda it: it.is_denied)]
+            else:
+                timelines = [_without_overlaps(running, now_ms)]
+        for row, (first, *later) in enumerate(timelines, index):
+            if later:
+                self.periods.append((row, *(it.known_values for it in later)))
+            if any(it.block_source for it in (first, *later)):
+                self.sources.append((row, *(it.block_source for it in (first, *later))))
+        return [it[0] for it in timelines]
+
+
+def _with_old_source(entry: Ticket) -> Ticket:
+    old = {PERSON: EXPLICIT, ANY_FILE: BY_WORD}.get(entry.block_source)
+    return entry._replace(block_source=old) if old else entry
+
+
+def _strength(entry: Ticket) -> tuple[object, ...]:
+    """Like `precedence`, but a block that applies at all hours comes before the other blocks."""
+    return not entry.is_denied or entry.terms.is_weekly, precedence(entry)
+
+
+def _hides_hours(entry: Ticket, weaker: Sequence[Ticket], now_ms: int) -> bool:
+    """Whether a weaker entry decides outside this one's hours, which a timeline cannot express."""
+    return entry.terms.is_weekly and any(entry.overlaps(it, now_ms) for it in weaker)
+
+
+def _has_conflict(
+    fixed: Sequence[Ticket], new: Sequence[Ticket], elsewhere: Sequence[Ticket], now_ms: int
+) -> bool:
+    """Whether a timeline would lose time of these entries, which are ordered by `_strength`, other
+    than to a new block; or whether version 0.8.0 would let a new ticket override a block."""
+    for index, entry in enumerate(fixed):
+        weaker = fixed[index + 1 :]
+        if entry.is_denied and not entry.terms.is_weekly:
+            weaker = [it for it in weaker if not it.is_denied and entry not in new]
+        if any(entry.overlaps(it, now_ms) for it in weaker):
+            return True
+    blocks = [it for it in elsewhere if it.is_denied]
+    return any(it.overlaps(block, now_ms) for it in new if it.is_plain_ticket for block in blocks)
+
+
+def _bookings_in_order(
+    before: Sequence[Ticket], running: Sequence[Ticket], new: Sequence[Ticket]
+) -> list[Ticket]:
+    """The bookings in the order in which they get their time. A new one yields to other groups.
+    Within a group the later start goes first, and a cancelled booking returns its time."""
+    bookings = [it for it in running if it.booked]
+    gone = [it for it in before if it.booked and it not in running]
+    for heir, freed in product(list(bookings), gone):
+        asked = heir.booked
+        assert asked is not None
+        span = max(freed.start, asked.from_ms), min(freed.end, asked.until_ms or NEVER_MS)
+        if span[0] < span[1] and asked != freed.booked and is_same_group(heir.group, freed.group):
+            bookings.append(heir.during(span))
+    new_groups = {group_key(it.group) for it in new if it.booked}
+    return sorted(bookings, key=lambda it: (group_key(it.group) in new_groups, -it.asked_start))
+
+
+def _without_overlaps(entries: Sequence[Ticket], now_ms: int) -> list[Ticket]:
+    """The unexpired parts of each entry that no entry before it covers, ordered by their start."""
+    parts: list[Ticket] = []
+    earlier: list[tuple[int, int, Ticket]] = []
+    for entry in entries:
+        start, end = entry.start, entry.end
+        obstacles = [it for since, until, it in earlier if since < end and start < until]
+        parts += [entry.during(it) for it in uncovered((start, end), obstacles) if it[1] > now_ms]
+        earlier.append((start, end, entry))
+    return sorted(parts, key=lambda it: it.start)

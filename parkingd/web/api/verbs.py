@@ -55,7 +55,7 @@ PATH_VERBS: Final = VERBS | {verb.name: verb for verb in (
     _like("vehicles", "export", "The cars inside as CSV, which `import` reads", CSV_ANSWER,
           Argument("log", types.FLAG, "The replication log instead", default=False)),
     _like("list", "list_export", "The known plates as CSV, which `list import` reads", CSV_ANSWER,
-          *VERBS["list"].arguments,
+          VERBS["list"].arguments[0],
           Argument("spreadsheet", Choice(("comma", "semicolon")),
                    "Write local times and a byte order mark, with this separator")),
     _like("list_rows", "list_preview", "Read a file of known plates; it changes nothing",

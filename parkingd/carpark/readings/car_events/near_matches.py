@@ -41,7 +41,7 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     if not _was_ever_set(state):
         return key
     stays = state.stays
-    is_listed = bool(state.plate_list.entries_matching(key))
+    is_listed = state.plate_list.has_car(key)
     effect = None if request is None else stays.request_effect(request)
     if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
         first = effect.plate
@@ -119,7 +119,7 @@ def near_match_warnings(
     reading = normalise_plate(text) or partial_key(text) or UNREADABLE
     if may_be_same_car(reading, key):
         return ()
-    is_counted = state.plate_list.entries_matching(key) or (
+    is_counted = state.plate_list.has_car(key) or (
         _was_counted_as(state, request, reading, key)
         and not _is_look_alike_reread(state, request, reading)
     )

@@ -1,0 +1,117 @@
+"""`list_rows`: stores the rows of an import, one plate at a time."""
+
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from typing import Final
+
+from parkingd.carpark.operator.list_warnings import EXPIRED, naming
+from parkingd.carpark.operator.list_writes import ListWrite
+from parkingd.carpark.readings.imports import NOT_A_PLATE
+from parkingd.core.cars import ticket_changes
+from parkingd.core.cars.ticket_changes import Row
+from parkingd.core.cars.tickets import PERSON, Ticket
+from parkingd.core.events.kinds import REASON_ENTRY_REMOVED, REASON_UNBLOCKED
+from parkingd.core.lot.groups import is_same_group
+from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.remarks import Coded
+from parkingd.core.time.zones import zone_name
+from parkingd.protocol.api.list_arguments import ADD, DROP, ListRow
+from parkingd.protocol.api.outcomes import ImportResult, RowFailure, SkippedRows
+from parkingd.protocol.context.node_context import NodeContext
+
+ENTRY_CHANGED: Final = Coded(
+    "the entry has been changed or removed meanwhile; read the list again", "entry_changed"
+)
+
+PERMIT_PLATES_USUAL_MAX: Final = 5
+"""The number of plates for one permit above which an import warns. The column then probably holds
+the kind of a permit, and not its number."""
+
+
+class RowImport:
+    """The rows of one request. The rows of a plate take effect together, or fail together."""
+
+    def __init__(self, shared: NodeContext, rows: Sequence[ListRow], now_ms: int) -> None:
+        self._all_rows = rows
+        self._unchanged: list[int] = []
+        self._failed: list[RowFailure] = []
+        self._expired: list[str] = []
+        self.rows: defaultdict[str, list[ListRow]] = defaultdict(list)
+        """The rows of each key."""
+        for row in rows:
+            key = normalise_plate(row.plate)
+            if key is None or key in UNREAD_WORDS:
+                self._failed.append(RowFailure(row.line, NOT_A_PLATE))
+            else:
+                self.rows[key].append(row)
+        self.write = ListWrite(shared, now_ms, self.rows)
+
+    def store(self, key: str) -> None:
+        """Apply the rows of this key."""
+        rows, write = self.rows[key], self.write
+        lifts_block = all(it.is_denied for it in rows)
+        reason = REASON_UNBLOCKED if lifts_block else REASON_ENTRY_REMOVED
+        given = [Row(it.ticket, it.keeps, it.merges, regroups=True) for it in rows if not it.change]
+        try:
+            entries = _exchanged(write.tickets(key), rows, write.now_ms)
+            entries = ticket_changes.imported(entries, given, write.now_ms)
+            if not write.change(key, entries, reason):
+                self._unchanged += [it.line for it in rows]
+        except ValueError as error:
+            self._failed += [RowFailure(it.line, str(error)) for it in rows]
+            return
+        is_removal = all(it.change == DROP for it in rows)
+        if not is_removal and all(it.end <= write.now_ms for it in entries):
+            self._expired.append(key)
+
+    def result(self) -> ImportResult:
+        """The response, once every key has been stored."""
+        rows, unchanged = self._all_rows, tuple(sorted(self._unchanged))
+        written = [it for it in rows if it.change != DROP]
+        warnings: list[str] = []
+        if zones := sorted({zone_name(it.terms.zone) for it in written if it.terms.is_weekly}):
+            text = f"days and hours are in the time zone {', '.join(zones)}"
+            warnings.append(Coded(text, "schedule_zone"))
+        warnings += self.write.warnings()
+        if self._expired:
+            warnings.append(naming(EXPIRED, ", ".join(self._expired)))
+        permit_by_plate = {it.plate: it.terms.permit for it in written}
+        for permit, count in Counter(filter(None, permit_by_plate.values())).most_common(1):
+            if count > PERMIT_PLATES_USUAL_MAX:
+                text = f"{count} plates share the permit {permit}, for one car at a time"
+                warnings.append(Coded(text, "permit_shared", count=count, permit=permit))
+        failed = tuple(sorted(self._failed, key=lambda it: it.line))
+        skipped = (SkippedRows("the entry is unchanged", unchanged),) if unchanged else ()
+        accepted = len(rows) - len(unchanged) - len(failed)
+        return ImportResult(accepted, len(unchanged), failed, tuple(warnings), skipped)
+
+
+def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) -> list[Ticket]:
+    """The entries without those that the rows drop, and with those that they add. Raises
+    ValueError if an entry to replace is gone: the added one would stand beside its successor."""
+    dropped = {_shown(it.ticket) for it in rows if it.change == DROP}
+    added = [it.ticket for it in rows if it.change == ADD]
+    listed = {_shown(it) for it in entries}
+    is_repeated = all(_shown(it) in listed for it in added)
+    if not is_repeated and any(it.end > now_ms for it in dropped - listed):
+        raise ValueError(ENTRY_CHANGED)
+    old = [it for it in entries if _shown(it) in dropped]
+    kept = [it for it in entries if _shown(it) not in dropped]
+    present = {_shown(it) for it in kept}
+    return kept + [_successor(it, old) for it in added if _shown(it) not in present]
+
+
+def _successor(new: Ticket, dropped: Sequence[Ticket]) -> Ticket:
+    """The added entry, with what no row can express from the entry that it replaces: the booking,
+    and the terms of a later version."""
+    alike = [it for it in dropped if it.is_denied == new.is_denied]
+    alike.sort(key=lambda it: (not is_same_group(it.group, new.group), abs(it.start - new.start)))
+    if new.is_denied:
+        new = new._replace(block_source=new.block_source or PERSON)
+    return ticket_changes.merged(alike[0] if alike else new, Row(new))
+
+
+def _shown(entry: Ticket) -> Ticket:
+    """What `list` shows of an entry, which identifies it in a row."""
+    zone = zone_name(entry.zone)
+    return entry._replace(zone=zone, booking=None, block_source=entry.owner, unknown=())

@@ -1,0 +1,298 @@
+"""What a request or the rows of a file do to the entries of one plate.
+
+Invariant: a write changes only the entries and fields that it names. A block never changes a
+ticket, and a ticket never changes a block. The node and the preview of an import share these rules.
+
+The functions raise ValueError with a coded reason if they refuse a write.
+"""
+
+from collections.abc import Collection, Sequence
+from operator import attrgetter
+from typing import Final, NamedTuple
+
+from parkingd.core.cars.tickets import KNOWN_FIELDS, PERSON, Ticket, precedence
+from parkingd.core.events.terms import Booking
+from parkingd.core.lot.groups import is_same_group
+from parkingd.core.remarks import Coded
+
+NEVER_VALID: Final = Coded("the entry would expire before it begins", "never_valid")
+NO_SUCH_ENTRY: Final = Coded("the plate has no such entry", "no_such_entry")
+SEVERAL_ENTRIES: Final = Coded("the request may mean several entries", "several_entries")
+TICKET_AND_BLOCK: Final = Coded("this start names both a ticket and a block", "ticket_and_block")
+ONLY_BLOCKED: Final = Coded("the plate has a block, and no ticket to change", "only_blocked")
+OTHER_GROUP: Final = Coded(
+    "the row would shorten a ticket of another group; name the file's group with --group",
+    "other_group",
+)
+
+_DATES: Final = ("from_ms", "until_ms")
+_end_of: Final = attrgetter("end")
+
+
+class Row(NamedTuple):
+    """An entry as a request or a file gives it."""
+
+    ticket: Ticket
+    omitted: Collection[str] = ()
+    """The fields that it does not mention."""
+    merges: bool = False
+    """Whether it also names the tickets that have expired or not begun."""
+    regroups: bool = False
+    """Whether its group is a new value, if the plate has no entry of that group."""
+
+    def gives(self, field: str) -> bool:
+        """Whether the row mentions this field of `Ticket`."""
+        return field not in self.omitted
+
+
+class Edit(NamedTuple):
+    """The entries of a plate after a write."""
+
+    kept: list[Ticket]
+    written: list[Ticket]
+
+
+def added(entries: Sequence[Ticket], row: Row, now_ms: int, *, always_adds: bool = False) -> Edit:
+    """`list add`: change the entries that the row names, or else add one."""
+    new = row.ticket
+    pool = _pool(entries, row, now_ms)
+    if always_adds or (new.is_denied and not row.merges):
+        entry = _new_entry(entries, pool, row)
+        # An equal block of an earlier version has another source.
+        return Edit([it for it in entries if it._replace(block_source=it.owner) != entry], [entry])
+    is_blocked = any(it.is_denied and it.end > now_ms for it in entries)
+    if row.merges and not new.is_denied and is_blocked and all(it.is_denied for it in entries):
+        raise ValueError(ONLY_BLOCKED)
+    if row.merges and not (pool or new.is_denied or new.start) and not _is_other_ticket(row):
+        # Otherwise a note for a guest would give the guest an endless ticket.
+        pool = [it for it in entries if it.booked and it.end > now_ms]
+    named = [it for it in pool if _names(row, it, now_ms)]
+    if new.is_denied and len(named) > 1:
+        raise ValueError(SEVERAL_ENTRIES)
+    if named:
+        return _changed(entries, named, row)
+    if row.merges and new.start and pool and not (new.is_denied or row.gives("until_ms")):
+        # New terms from some day on do not make a ticket endless.
+        omitted = [it for it in row.omitted if it != "until_ms"]
+        row = row._replace(ticket=new._replace(until_ms=pool[0].until_ms), omitted=omitted)
+    return Edit(list(entries), [_new_entry(entries, pool, row)])
+
+
+def edited(entries: Sequence[Ticket], row: Row, start_ms: int, now_ms: int) -> Edit:
+    """`list_add` with a ``period``: change the entry with this start."""
+    kinds = (row.ticket.is_denied,) if row.gives("is_denied") else (False, True)
+    pool = [it for it in entries if it.is_denied in kinds]
+    own = [it for it in pool if row.gives("group") and is_same_group(it.group, row.ticket.group)]
+    named = starting_at(own, start_ms, now_ms) or starting_at(pool, start_ms, now_ms)
+    if len(named) != 1:
+        raise ValueError(SEVERAL_ENTRIES if named else NO_SUCH_ENTRY)
+    return Edit([it for it in entries if it not in named], [merged(named[0], row)])
+
+
+def without_others(edit: Edit, row: Row) -> Edit:
+    """``--replace``: also remove the other entries of the written kind, except the blocks of files.
+    A row that gives only an end keeps the time before that end."""
+    keeps_past = row.gives("until_ms") and not row.gives("from_ms")
+    end_ms = row.ticket.end if keeps_past else 0
+    kept = []
+    for entry in edit.kept:
+        if entry.is_denied != edit.written[0].is_denied or entry.owner != PERSON:
+            kept.append(entry)
+        elif entry.start < end_ms:
+            kept.append(entry.during((entry.start, min(entry.end, end_ms))))
+    return Edit(kept, edit.written)
+
+
+def starting_at(entries: Sequence[Ticket], start_ms: int, now_ms: int) -> list[Ticket]:
+    """The entries that this start names: those that begin then, or else, for a past time, those
+    that have begun. They are either blocks, or tickets of one group."""
+    named = [it for it in entries if it.start == start_ms]
+    if not named and start_ms <= now_ms:
+        running = [it for it in entries if it.includes(now_ms)]
+        named = running or [it for it in entries if it.start <= now_ms]
+    if len({it.is_denied for it in named}) > 1:
+        raise ValueError(TICKET_AND_BLOCK)
+    named = [it for it in named if not it.booked] or named
+    if any(not it.is_denied and not is_same_group(it.group, named[0].group) for it in named):
+        raise ValueError(SEVERAL_ENTRIES)
+    return named
+
+
+def cancelled(entries: Sequence[Ticket], group: str, starts: Collection[int]) -> list[Ticket]:
+    """The entries without the group's tickets that asked for one of these starts."""
+    return [
+        it
+        for it in entries
+        if it.is_denied or not is_same_group(it.group, group) or it.asked_start not in starts
+    ]
+
+
+def as_booking(ticket: Ticket) -> Ticket:
+    """The entry that a request with ``only_group`` writes."""
+    return checked(ticket._replace(booking=Booking(ticket.group, ticket.start, ticket.until_ms)))
+
+
+def imported(
+    entries: Sequence[Ticket], rows: Sequence[Row], now_ms: int, replaced: str | None = None
+) -> list[Ticket]:
+    """The entries after the rows that a file has for this plate. No two rows name one ticket.
+    ``replaced``: the group whose tickets go if no row names them."""
+    blocks = [it for it in entries if it.is_denied]
+    free = [it for it in entries if not it.is_denied]
+    """The tickets that no row has named yet."""
+    written: list[Ticket] = []
+    changing = []
+    for row in dict.fromkeys(it for it in rows if not it.ticket.is_denied):
+        if (old := _repeated(free, row, now_ms)) is None:
+            changing.append(row)
+        else:
+            free.remove(old)
+            written.append(old)
+    last_end_ms = max((it.ticket.end for it in rows if not it.ticket.is_denied), default=0)
+    for row in sorted(changing, key=lambda it: it.ticket.end <= now_ms):
+        pool = _pool(entries, row, now_ms)
+        named = _named_by_file([it for it in pool if it in free], row, now_ms)
+        if row.ticket.end <= now_ms and row.ticket.end < last_end_ms:
+            # The file also lists the holder's earlier tickets, which must not end the present one.
+            named = [it for it in named if it.from_ms and it.from_ms == row.ticket.from_ms]
+        if not named:
+            written.append(_new_entry(entries, pool, row))
+            continue
+        if len(changing) > 1:  # The other rows may mean the other tickets.
+            named = named[:1]
+        if any(_is_taken_over(it, row, now_ms) for it in named):
+            raise ValueError(OTHER_GROUP)
+        free, changed = _changed(free, named, row)
+        written += changed
+    if replaced is not None:
+        free = [it for it in free if not is_same_group(it.group, replaced)]
+    tickets = [*free, *written]
+    for row in (it for it in rows if it.ticket.is_denied):
+        # A row without a source, as in an export, may stand for the block of any owner.
+        own = (it for it in blocks if not row.ticket.block_source or it.owner == row.ticket.owner)
+        if not any(_repeats(row._replace(omitted=_no_dates(row)), it) for it in own):
+            blocks.append(_new_entry(tickets, [], row))
+    return [*blocks, *tickets]
+
+
+def merged(old: Ticket, row: Row) -> Ticket:
+    """The entry with the fields that the row mentions."""
+    new = row.ticket._replace(**{it: getattr(old, it) for it in (*row.omitted, "unknown")})
+    new = new._replace(block_source=row.ticket.block_source or old.block_source)
+    # A booking stays one, unless it gets more time or another group.
+    booking = new._replace(booking=old.booked).booked
+    return checked(new._replace(booking=booking, zone=new.zone or row.ticket.zone or old.zone))
+
+
+def checked(entry: Ticket) -> Ticket:
+    """The entry, without a time zone unless it has days or hours. Refuses one that has no time."""
+    if entry.from_ms and entry.start >= entry.end:
+        raise ValueError(NEVER_VALID)
+    return entry if entry.days or entry.hours else entry._replace(zone="")
+
+
+def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
+    """The entries among which the row chooses: those of its kind and group, with the one that
+    decides at the row's start first. A row reaches a booking only by naming its group, and an
+    expired ticket only if the group has no other."""
+    new = row.ticket
+    kind = [it for it in entries if it.is_denied == new.is_denied and it.owner == PERSON]
+    pool = [it for it in kind if not it.booked]
+    if row.gives("group"):
+        own = [it for it in kind if is_same_group(it.group, new.group)]
+        own = [it for it in own if it.end > now_ms or not it.booked]
+        pool = own if own or not row.regroups else pool
+    pool = [it for it in pool if it.end > now_ms] or [it for it in pool if not it.is_denied]
+    at_ms = max(new.start, now_ms)
+    return sorted(pool, key=lambda it: (not it.includes(at_ms), precedence(it)))
+
+
+def _names(row: Row, entry: Ticket, now_ms: int) -> bool:
+    """Whether the row's start, or the lack of one, names this entry of its `_pool`."""
+    if row.ticket.start:
+        return entry.start == row.ticket.start
+    return entry.includes(now_ms) or (row.merges and not entry.is_denied)
+
+
+def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
+    """A file that gives starts names one ticket with each row. Within the row's group all past
+    starts are alike, because a billing program moves the start with each payment."""
+    new = row.ticket
+    named = [it for it in pool if _names(row, it, now_ms)]
+    if not row.gives("from_ms"):
+        return named
+    if not named and new.group and new.start <= now_ms:
+        named = [it for it in pool if it.start <= now_ms and is_same_group(it.group, new.group)]
+    return sorted(named, key=attrgetter("start"))[:1]
+
+
+def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Edit:
+    """Apply the row to the named entries. An end applies to the group of the first of them. It
+    shortens the tickets that outlast it, and otherwise extends the last one that begins earlier."""
+    ended: list[Ticket] = []
+    if row.gives("until_ms"):
+        end_ms = row.ticket.end
+        own = [it for it in named if is_same_group(it.group, named[0].group)]
+        earlier = [it for it in own if it.start < end_ms] or own
+        cut = [it for it in earlier if it.end > end_ms]
+        ended = _continuing(cut, [it for it in own if it not in earlier])
+        named = cut or [max(earlier, key=_end_of)]
+    kept = [it for it in entries if it not in named and it not in ended]
+    return Edit(kept, [merged(it, row) for it in named])
+
+
+def _continuing(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket]:
+    """Those of the later tickets that continue these without a gap, as a renewal does."""
+    reach_ms = max(map(_end_of, tickets), default=0)
+    found = []
+    for ticket in sorted(later, key=attrgetter("start")):
+        if ticket.start <= reach_ms:
+            found.append(ticket)
+            reach_ms = max(reach_ms, ticket.end)
+    return found
+
+
+def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row) -> Ticket:
+    """A new ticket takes the omitted fields, except the dates, from the first of the pool. A new
+    block takes only the holder and the group of the plate's ticket."""
+    if row.ticket.is_denied:
+        tickets = (it for it in entries if not it.is_denied)
+        ticket = min(tickets, key=precedence, default=Ticket())
+        base = Ticket(True, group=ticket.group, holder=ticket.holder, block_source=PERSON)
+    else:
+        base = pool[0]._replace(booking=None) if pool else Ticket()
+    return merged(base, row._replace(omitted=_no_dates(row)))
+
+
+def _no_dates(row: Row) -> tuple[str, ...]:
+    """The omitted fields of a row for which an omitted date means that there is none."""
+    return tuple(it for it in row.omitted if it not in _DATES)
+
+
+def _repeated(tickets: Sequence[Ticket], row: Row, now_ms: int) -> Ticket | None:
+    """A ticket that has all the values of this row. A row without dates stands for the whole
+    ticket of its holder, which a booking of another group or an earlier ticket is not."""
+    has_dates = any(map(row.gives, _DATES)) and row.gives("group")
+    pool = tickets if has_dates else _pool(tickets, row, now_ms)
+    if not row.merges and not has_dates:
+        pool = [it for it in pool if _names(row, it, now_ms)]
+    return next((it for it in pool if _repeats(row, it)), None)
+
+
+def _repeats(row: Row, entry: Ticket) -> bool:
+    given = (it for it in KNOWN_FIELDS if row.gives(it) and it != "zone")
+    has_values = all(getattr(row.ticket, it) == getattr(entry, it) for it in given)
+    return has_values and merged(entry, row).zone == entry.zone
+
+
+def _is_other_ticket(row: Row) -> bool:
+    """Whether the row has a group and an end, and so describes a ticket by itself."""
+    return row.gives("group") and row.gives("until_ms")
+
+
+def _is_taken_over(ticket: Ticket, row: Row, now_ms: int) -> bool:
+    """Whether the row would give an unexpired ticket both another group and an earlier end."""
+    is_shorter = max(row.ticket.end, now_ms) < ticket.end
+    return (
+        _is_other_ticket(row) and is_shorter and not is_same_group(ticket.group, row.ticket.group)
+    )
