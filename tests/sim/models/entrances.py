@@ -20,7 +20,6 @@ from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.values.past import Latest
 from parkingd.storage.past_reader import past_item
 from parkingd.web.api.arguments import parameters_of, wire_arguments
-from parkingd.web.api.list_preview import list_preview
 from tests.support.watching import wait_until
 
 
@@ -68,16 +67,6 @@ class Entrances:
         ):
             status = main(list(map(str, words)))
         return status, out.getvalue(), err.getvalue()
-
-    def upload(self, content):
-        """The requests of the office's import, for a file in base64. Returns the preview."""
-        with self._clock():
-            preview = list_preview(self.call, content, "list.csv", *[None] * 4, False, False)
-        assert (preview["question"], preview["left_out"]) == (None, [])
-        for removal in preview["removals"]:
-            self.http("list_remove", **removal)
-        assert self.http("list_rows", rows=list(preview["items"]))["failed"] == []
-        return preview
 
     def cars_at(self, gate, lines):
         """The cars on a gate's card in the office, if the journal has these lines."""

@@ -8,12 +8,11 @@ from typing import NamedTuple
 
 from parkingd.client.control.client import Trouble
 from parkingd.errors import UsageError
-from parkingd.protocol.api.outcomes import ErrorCode
 from parkingd.web.api.list_preview import list_preview
 from tests.sim.models.entrances import Entrances
 
-ROUTES = ("command", "office", "program")
-"""A program of an earlier release sends all removals of the preview, and then all its items."""
+ROUTES = ("command", "preview")
+"""`list import`, or `list_preview` and then `list_rows`, as the office and other programs send."""
 
 NO_ANSWER = Trouble("no_answer", "the connection was lost")
 
@@ -84,42 +83,26 @@ class Importer(Entrances):
 
     def send(self, route, job, failing=None):
         """Import the file. Returns the status of the command, and the lines of the failed rows.
-        The other routes return only the rows that the node refuses."""
+        The other route returns only the rows that the node refuses."""
         self.verbs, self._failing = [], failing
         try:
             if route == "command":
                 status, result = self.command(job)
                 return status, result and result["failed"]
             preview = self.preview(job)
-            return None, preview and self._send_all(_requests(route, preview))
+            return None, preview and self._apply(preview)
         finally:
             self._failing = None
 
-    def _send_all(self, requests):
-        failed = []
-        for verb, body in requests:
-            if failed and verb == "list_remove":
-                continue
-            response = self.http(verb, **body)
-            if response is NO_ANSWER:
+    def _apply(self, preview):
+        """Post the items as the manual says, with one plate in each request."""
+        items, failed = preview["items"], []
+        first_removal = len(items) - preview["last_removals"]
+        for part in (items[:first_removal], items[first_removal:]):
+            for _, rows in groupby(part, itemgetter("plate")):
+                if (response := self.http("list_rows", rows=list(rows))) is NO_ANSWER:
+                    return failed
+                failed += response["failed"]
+            if failed:
                 break
-            if isinstance(response, Trouble):
-                assert (verb, response.code) == ("list_remove", ErrorCode.NOT_LISTED), response
-            else:
-                failed += response.get("failed", ())
         return failed
-
-
-def _requests(route, preview):
-    """The office's order is that of ``views/import-requests.js``, with one plate in a batch."""
-    removals = [("list_remove", it) for it in preview["removals"]]
-    if route == "program":
-        return removals + [("list_rows", {"rows": preview["items"]})] * bool(preview["items"])
-    changed = {it["plate"] for it in preview["changes"]}
-    batches = [
-        ("list_rows", {"rows": list(rows)})
-        for plate, rows in groupby(preview["items"], itemgetter("plate"))
-        if plate in changed
-    ]
-    early = preview["early_removals"]
-    return removals[:early] + batches + removals[early:]
