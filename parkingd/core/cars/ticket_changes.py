@@ -57,7 +57,7 @@ def added(entries: Sequence[Ticket], row: Row, now_ms: int, *, always_adds: bool
     new = row.ticket
     pool = _pool(entries, row, now_ms)
     if always_adds or (new.is_denied and not row.merges):
-        entry = _new_entry(entries, pool, row)
+        entry = _new_entry(entries, pool, row, now_ms)
         # An equal block of an earlier version has another source.
         return Edit([it for it in entries if it._replace(block_source=it.owner) != entry], [entry])
     is_blocked = any(it.is_denied and it.end > now_ms for it in entries)
@@ -75,7 +75,7 @@ def added(entries: Sequence[Ticket], row: Row, now_ms: int, *, always_adds: bool
         # New terms from some day on do not make a ticket endless.
         omitted = [it for it in row.omitted if it != "until_ms"]
         row = row._replace(ticket=new._replace(until_ms=pool[0].until_ms), omitted=omitted)
-    return Edit(list(entries), [_new_entry(entries, pool, row)])
+    return Edit(list(entries), [_new_entry(entries, pool, row, now_ms)])
 
 
 def edited(entries: Sequence[Ticket], row: Row, start_ms: int, now_ms: int) -> Edit:
@@ -156,7 +156,7 @@ def imported(
             # The file also lists the holder's earlier tickets, which must not end the present one.
             named = [it for it in named if it.from_ms and it.from_ms == row.ticket.from_ms]
         if not named:
-            written.append(_new_entry(entries, pool, row))
+            written.append(_new_entry(entries, pool, row, now_ms))
             continue
         if len(changing) > 1:  # The other rows may mean the other tickets.
             named = named[:1]
@@ -171,7 +171,7 @@ def imported(
         # A row without a source, as in an export, may stand for the block of any owner.
         own = (it for it in blocks if not row.ticket.block_source or it.owner == row.ticket.owner)
         if not any(_repeats(row._replace(omitted=_no_dates(row)), it) for it in own):
-            blocks.append(_new_entry(tickets, [], row))
+            blocks.append(_new_entry(tickets, [], row, now_ms))
     return [*blocks, *tickets]
 
 
@@ -203,8 +203,13 @@ def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
         own = [it for it in own if it.end > now_ms or not it.booked]
         pool = own if own or not row.regroups else pool
     pool = [it for it in pool if it.end > now_ms] or [it for it in pool if not it.is_denied]
-    at_ms = max(new.start, now_ms)
-    return sorted(pool, key=lambda it: (not it.includes(at_ms), precedence(it)))
+    return _deciding_first(pool, row, now_ms)
+
+
+def _deciding_first(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
+    """The entries by `precedence`, with those first whose dates include the row's start."""
+    at_ms = max(row.ticket.start, now_ms)
+    return sorted(entries, key=lambda it: (not it.includes(at_ms), precedence(it)))
 
 
 def _names(row: Row, entry: Ticket, now_ms: int) -> bool:
@@ -252,12 +257,12 @@ def _continuing(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Tick
     return found
 
 
-def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row) -> Ticket:
+def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row, now_ms: int) -> Ticket:
     """A new ticket takes the omitted fields, except the dates, from the first of the pool. A new
     block takes only the holder and the group of the plate's ticket."""
     if row.ticket.is_denied:
-        tickets = (it for it in entries if not it.is_denied)
-        ticket = min(tickets, key=precedence, default=Ticket())
+        tickets = _deciding_first([it for it in entries if not it.is_denied], row, now_ms)
+        ticket = tickets[0] if tickets else Ticket()
         base = Ticket(True, group=ticket.group, holder=ticket.holder, block_source=PERSON)
     else:
         base = pool[0]._replace(booking=None) if pool else Ticket()
