@@ -98,17 +98,26 @@ def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) 
     old = [it for it in entries if _shown(it) in dropped]
     kept = [it for it in entries if _shown(it) not in dropped]
     present = {_shown(it) for it in kept}
-    return kept + [_successor(it, old) for it in added if _shown(it) not in present]
+    new = [it for it in added if _shown(it) not in present]
+    starts = {it.start for it in old}
+    new.sort(key=lambda it: it.start not in starts)
+    return kept + [_successor(it, old) for it in new]
 
 
-def _successor(new: Ticket, dropped: Sequence[Ticket]) -> Ticket:
+def _successor(new: Ticket, dropped: list[Ticket]) -> Ticket:
     """The added entry, with what no row can express from the entry that it replaces: the booking,
-    and the terms of a later version."""
-    alike = [it for it in dropped if it.is_denied == new.is_denied]
-    alike.sort(key=lambda it: (not is_same_group(it.group, new.group), abs(it.start - new.start)))
+    and the terms of a later version. That entry is taken out of ``dropped``."""
     if new.is_denied:
         new = new._replace(block_source=new.block_source or PERSON)
-    return ticket_changes.merged(alike[0] if alike else new, Row(new))
+
+    def distance(old: Ticket) -> tuple[bool, int]:
+        return not is_same_group(old.group, new.group), abs(old.start - new.start)
+
+    old = min((it for it in dropped if it.is_denied == new.is_denied), key=distance, default=None)
+    if old is None:
+        return ticket_changes.checked(new)
+    dropped.remove(old)
+    return ticket_changes.merged(old, Row(new))
 
 
 def _shown(entry: Ticket) -> Ticket:

@@ -188,6 +188,8 @@ def as_tsv(document: Document) -> Iterator[str]:
     columns = _columns(document, _COLUMNS)
     if columns is None:
         first = {"verdict": document["verdict"]} if document.get("verdict") else {}
+        if document["kind"] == "Change":  # A line for each field of each entry.
+            document = document | {"entries": dict(enumerate(document.get("entries", ()), 1))}
         for field, value in _flat({**first, **document}):
             yield f"{field}\t{_tsv_cell(value)}"
         return

@@ -52,8 +52,16 @@ class Edit(NamedTuple):
     written: list[Ticket]
 
 
-def added(entries: Sequence[Ticket], row: Row, now_ms: int, *, always_adds: bool = False) -> Edit:
-    """`list add`: change the entries that the row names, or else add one."""
+def added(
+    entries: Sequence[Ticket],
+    row: Row,
+    now_ms: int,
+    *,
+    always_adds: bool = False,
+    replaces: bool = False,
+) -> Edit:
+    """`list add`: change the entries that the row names, or else add one. ``replaces``:
+    `without_others` follows, so the row is meant for every group."""
     new = row.ticket
     pool = _pool(entries, row, now_ms)
     if always_adds or (new.is_denied and not row.merges):
@@ -67,15 +75,11 @@ def added(entries: Sequence[Ticket], row: Row, now_ms: int, *, always_adds: bool
         # Otherwise a note for a guest would give the guest an endless ticket.
         pool = [it for it in entries if it.booked and it.end > now_ms]
     named = [it for it in pool if _names(row, it, now_ms)]
-    if new.is_denied and len(named) > 1:
+    if not replaces and (len(named) > 1 if new.is_denied else _cuts_two_groups(named, row, now_ms)):
         raise ValueError(SEVERAL_ENTRIES)
     if named:
         return _changed(entries, named, row)
-    if row.merges and new.start and pool and not (new.is_denied or row.gives("until_ms")):
-        # New terms from some day on do not make a ticket endless.
-        omitted = [it for it in row.omitted if it != "until_ms"]
-        row = row._replace(ticket=new._replace(until_ms=pool[0].until_ms), omitted=omitted)
-    return Edit(list(entries), [_new_entry(entries, pool, row, now_ms)])
+    return Edit(list(entries), [_new_entry(entries, pool, _with_kept_dates(row, pool), now_ms)])
 
 
 def edited(entries: Sequence[Ticket], row: Row, start_ms: int, now_ms: int) -> Edit:
@@ -112,7 +116,6 @@ def starting_at(entries: Sequence[Ticket], start_ms: int, now_ms: int) -> list[T
         named = running or [it for it in entries if it.start <= now_ms]
     if len({it.is_denied for it in named}) > 1:
         raise ValueError(TICKET_AND_BLOCK)
-    named = [it for it in named if not it.booked] or named
     if any(not it.is_denied and not is_same_group(it.group, named[0].group) for it in named):
         raise ValueError(SEVERAL_ENTRIES)
     return named
@@ -156,12 +159,14 @@ def imported(
             # The file also lists the holder's earlier tickets, which must not end the present one.
             named = [it for it in named if it.from_ms and it.from_ms == row.ticket.from_ms]
         if not named:
-            written.append(_new_entry(entries, pool, row, now_ms))
+            written.append(_new_entry(entries, pool, _with_kept_dates(row, pool), now_ms))
             continue
         if len(changing) > 1:  # The other rows may mean the other tickets.
             named = named[:1]
         if any(_is_taken_over(it, row, now_ms) for it in named):
             raise ValueError(OTHER_GROUP)
+        if _cuts_two_groups(named, row, now_ms):
+            raise ValueError(SEVERAL_ENTRIES)
         free, changed = _changed(free, named, row)
         written += changed
     if replaced is not None:
@@ -234,16 +239,34 @@ def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket
 def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Edit:
     """Apply the row to the named entries. An end applies to the group of the first of them. It
     shortens the tickets that outlast it, and otherwise extends the last one that begins earlier."""
-    ended: list[Ticket] = []
-    if row.gives("until_ms"):
-        end_ms = row.ticket.end
-        own = [it for it in named if is_same_group(it.group, named[0].group)]
-        earlier = [it for it in own if it.start < end_ms] or own
-        cut = [it for it in earlier if it.end > end_ms]
-        ended = _continuing(cut, [it for it in own if it not in earlier])
-        named = cut or [max(earlier, key=_end_of)]
-    kept = [it for it in entries if it not in named and it not in ended]
-    return Edit(kept, [merged(it, row) for it in named])
+    kept = [it for it in entries if it not in named]
+    if not row.gives("until_ms"):
+        return Edit(kept, [merged(it, row) for it in named])
+    end_ms = row.ticket.end
+    own = [it for it in named if is_same_group(it.group, named[0].group)]
+    earlier = [it for it in own if it.start < end_ms] or own
+    cut = [it for it in earlier if it.end > end_ms]
+    ending = cut or [max(earlier, key=_end_of)]
+    renewals = _continuing(cut, [it for it in own if it not in earlier])
+    without_end = row._replace(omitted=(*row.omitted, "until_ms"))
+    others = [merged(it, without_end) for it in named if it not in (*ending, *renewals)]
+    return Edit(kept, [*(merged(it, row) for it in ending), *others])
+
+
+def _cuts_two_groups(named: Sequence[Ticket], row: Row, now_ms: int) -> bool:
+    """Whether running tickets of two groups outlast the row's end. If one of them were shortened,
+    the car would still come in, and a retry would shorten the other."""
+    longer = [it for it in named if it.includes(now_ms) and it.end > row.ticket.end]
+    return any(not is_same_group(it.group, longer[0].group) for it in longer)
+
+
+def _with_kept_dates(row: Row, pool: Sequence[Ticket]) -> Row:
+    """A row that merges takes the dates that it omits from the first ticket of its pool. So new
+    terms from some day on do not make a ticket endless."""
+    if not row.merges or not pool or row.ticket.is_denied:
+        return row
+    dates = {it: getattr(pool[0], it) for it in _DATES if not row.gives(it)}
+    return row._replace(ticket=row.ticket._replace(**dates))
 
 
 def _continuing(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket]:
