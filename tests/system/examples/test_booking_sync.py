@@ -54,10 +54,10 @@ def test_the_list_follows_the_file_and_a_lost_cancellation_is_repaired(cluster, 
     gary.read("list", "add", "BLK777", "--deny")
     others = groups(gary)
     wanted = [("SEA111", -1, 5), ("BLK777", -1, 5), ("ka-pi 314", -1, 2)]
-    assert sync(gary, file, *wanted).count("warning: left out") == 2
-    booked = others | {"SEA111": ["season", "hotel"], "KAPI314": ["hotel"]}
+    assert sync(gary, file, *wanted).count("warning: a block denies") == 1
+    booked = others | {"SEA111": ["season", "hotel"], "BLK777": ["", "hotel"], "KAPI314": ["hotel"]}
     assert groups(gary) == booked
-    assert all(it.startswith("warning") for it in sync(gary, file, *wanted).splitlines())
+    assert sync(gary, file, *wanted) == ""
     assert gary.ctl("enter", "BLK777", 1).document["reason"] == "plate_denied"
 
     file.write_text("")
@@ -110,7 +110,6 @@ def test_a_wrong_row_cancels_nothing_and_the_other_rows_are_booked(cluster, tmp_
         done = run_with(row, *others)
         assert (done.returncode, len(done.stderr.splitlines()), starts()) == (1, 1, expected), row
 
-    # The old booking has the later start, so it hides all of the new one until it is cancelled.
     assert run_with("GUEST1,2091-06-04,2091-06-07", "OVER1,2019-06-04,2019-06-07").returncode == 0
     assert starts() == {"GUEST1": ["2091-06-04"]}
     assert gary.read("list")["items"][0]["bookings"][0]["is_complete"]

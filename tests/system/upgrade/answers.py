@@ -50,6 +50,8 @@ def form(text: str) -> Form:
 def lost(was: Mapping[str, list[str]], now: Form) -> Iterator[str]:
     """What the stored form has and ``now`` lacks, apart from the intended breaks."""
     for path in sorted(was.keys() - breaks.PATHS.keys()):
+        if path.startswith(".items[].parts"):
+            continue
         words = set(was[path]) - set(breaks.VALUES)
         if path not in now:
             yield f"no {path}"

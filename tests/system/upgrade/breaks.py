@@ -5,7 +5,7 @@ from typing import Final
 _EVENT_TYPES: Final = ("capacity", "transfer", "replica_fenced")
 
 NAMES: Final = {
-    "error old_member with status 6": "old_member",
+    "field ListedPlate.parts: tuple[parkingd.client.answers.LaterPeriod, ...] | None": "parts",
     "warning member_needs_upgrade": "member_needs_upgrade",
     "parkingd-ctl demo --minutes": "demo --minutes",
     **{f"event {it}": it for it in _EVENT_TYPES},
@@ -13,7 +13,6 @@ NAMES: Final = {
 """Each name of `describe_interface` that is gone, and the words that the changelog has for it."""
 
 VALUES: Final = (
-    "old_member",
     "member_needs_upgrade",
     "long_stays",
     "way_back_closed",
@@ -26,3 +25,16 @@ EXAMPLES: Final = {"replay_day.py": "LaneComputers"}
 
 PATHS: Final = {".remarks[].values.version": "way_back_closed"}
 """Each key that no response has, and the words that the changelog has for it."""
+
+FIELDS: Final = ("parts", "removals", "early_removals")
+"""The fields of known plates and of `list_preview` that are gone."""
+SCHEMAS: Final = ("/components/schemas/PreviewedRemoval", "/block_source/enum")
+"""The ends of the further paths that the OpenAPI document lacks."""
+
+COMMANDS: Final = {
+    # Its warning `earlier_kept` is gone.
+    "old-ctl": ("list add TICKET1 --merge --from 2092-01-01 --until 2092-12-31",),
+    # The release refuses the rows of an import, so the imported plate is missing too.
+    "old-daemon": ("list import FILES/cars.csv --group season", "list remove IMPORT1"),
+}
+"""The commands that respond otherwise with a pair of two versions."""

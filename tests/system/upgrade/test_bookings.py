@@ -39,7 +39,7 @@ def test_a_booking_keeps_its_name_after_version_0_6_0_has_edited_the_plate(
     old.stop()
 
     new = cluster.start("gary")
-    assert len(new.read("list")["items"][0]["parts"]) == 3
+    assert groups(new) == ["season", "hotel", "hotel"]
     assert new.read("list", "remove", *BOOKING)["warnings"] == []
     (item,) = new.read("list")["items"]
     assert (item["group"], item["reason"], len(item["later"])) == ("season", "edited", 1)

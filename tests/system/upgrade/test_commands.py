@@ -13,6 +13,7 @@ import pytest
 
 from tests.support.harness import COMMAND
 from tests.support.samples import GOLDEN
+from tests.system.upgrade import breaks
 from tests.system.upgrade.answers import lost
 from tests.system.upgrade.commands import answers
 from tests.system.upgrade.release import Release
@@ -27,4 +28,5 @@ def test_a_program_written_for_the_release_works_with_a_pair_of_two_versions(
     promised = json.loads((GOLDEN / "commands.json").read_text())
     assert promised.keys() == said.keys(), "record the commands again with `make_samples`"
     broken = {words: list(lost(was, said[words])) for words, was in promised.items()}
-    assert {words: losses for words, losses in broken.items() if losses} == {}
+    found = {words.partition(". ")[2]: losses for words, losses in broken.items() if losses}
+    assert found.keys() == {*breaks.COMMANDS["old-ctl" if is_ctl_old else "old-daemon"]}, found

@@ -81,6 +81,7 @@ def test_the_changelog_names_every_break():
     words = (
         *breaks.NAMES.values(),
         *breaks.VALUES,
+        *breaks.FIELDS,
         *breaks.PATHS.values(),
         *breaks.EXAMPLES.values(),
     )
@@ -133,17 +134,27 @@ def test_a_configuration_keeps_its_meaning(layer, previous, released, tmp_path):
     assert was.items() <= printed(sys.executable).items()
 
 
+def is_intended(path, schema):
+    """Whether this part is gone on purpose. The ``parts`` of a count are no array, and stay."""
+    is_field = path.rpartition("/")[2] in breaks.FIELDS and schema.get("type") in (
+        "array",
+        "integer",
+    )
+    return is_field or path.endswith(breaks.SCHEMAS)
+
+
 def missing(old, new, documents, where=""):
     """The parts of the schema ``old`` that ``new`` lacks. Lists may grow, and prose may change."""
     if isinstance(old, dict) and isinstance(new, dict):
         old, new = flattened(old, documents[0]), flattened(new, documents[1])
         for key, value in old.items():
-            if not (key in ("description", "summary", "version") and isinstance(value, str)):
+            is_prose = key in ("description", "summary", "version") and isinstance(value, str)
+            if not (is_prose or is_intended(f"{where}/{key}", value)):
                 yield from missing(value, new.get(key), documents, f"{where}/{key}")
     elif isinstance(old, list) and isinstance(new, list):
         for item in old:
             is_lost = all(any(missing(item, other, documents)) for other in new)
-            if is_lost and item not in breaks.VALUES:
+            if is_lost and item not in (*breaks.VALUES, *breaks.FIELDS):
                 yield f"{where}: {item}"
     elif old != new:
         yield f"{where}: {old}"
