@@ -58,7 +58,8 @@ def recount_places(state: LotState, now_ms: int) -> Counter[str]:
 def a_change(state: LotState, rng: Random) -> Body:
     plate, group, cause = rng.choice(PLATES), rng.choice(GROUPS), rng.randbytes(16)
     stays = tuple(dot_of(stay) for stay in state.stays.stays_of(plate) if rng.random() < 0.7)
-    listed = tuple(dot_of(entry) for entry in state.plate_list.of(plate) if rng.random() < 0.7)
+    stored = state.plate_list.view(plate).stored
+    listed = tuple(dot_of(entry) for entry in stored if rng.random() < 0.7)
     until = rng.choice((None, rng.randrange(100)))
     terms = rng.choice(
         (NO_TERMS, Terms(rng.randrange(100), permit=rng.choice(("", "p", "P", "q"))))

@@ -1,5 +1,7 @@
 """Workload and checker for changes to the list of known plates, made at any node.
 
+A ticket of another group or start overlaps the others, and so does a block.
+
 The reference model: an entry is on a node's list if the node's context has its event and no event
 that covers it, and its plate has not been erased since.
 """
@@ -8,8 +10,9 @@ from typing import TYPE_CHECKING
 
 from parkingd.core.events.erased import erased_key
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing
+from parkingd.core.events.terms import Terms
 from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import ListPlate, SetGroupSpaces, UnlistPlate
+from parkingd.protocol.api.commands import ListPlate, SetGroupSpaces, UnblockPlate, UnlistPlate
 from parkingd.protocol.api.list_arguments import ListRow
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.promises.admissions import Acknowledged
@@ -48,14 +51,17 @@ class Listings:
             workload.ask(
                 SetGroupSpaces(rng.choice(GROUPS[1:]), spaces, rng.randbytes(16)), self._done
             )
-        elif act < 0.3:
+        elif act < 0.25:
             workload.ask(UnlistPlate(plate), self._done)
+        elif act < 0.4:
+            workload.ask(UnblockPlate(plate), self._done)
         else:
-            until_ms = None
-            if rng.random() < 0.3:
-                until_ms = EPOCH_MS + cluster.time_ms + rng.randrange(60_000)
-            row = ListRow(1, plate, rng.random() < 0.2, until_ms, rng.choice(GROUPS))
-            workload.ask(ListPlate(row), self._done)
+            now_ms = EPOCH_MS + cluster.time_ms
+            from_ms = now_ms - rng.randrange(60_000) if rng.random() < 0.3 else None
+            until_ms = now_ms + rng.randrange(60_000) if rng.random() < 0.3 else None
+            is_block, group = rng.random() < 0.2, rng.choice(GROUPS)
+            row = ListRow(1, plate, is_block, until_ms, group, "", Terms(from_ms))
+            workload.ask(ListPlate(row, replaces_all=rng.random() < 0.3), self._done)
         cluster.at(cluster.time_ms + 1 + int(rng.expovariate(1 / every_ms)), self._change, every_ms)
 
     def _done(self, call: ClientCall) -> None:

@@ -15,7 +15,6 @@ from parkingd.carpark.readings.waiting_cars import UNREADABLE_MS
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.similarity import folded, may_be_misreadings
-from parkingd.core.time.hybrid import physical_ms
 from parkingd.protocol.api.commands import (
     AskToEnter,
     Command,
@@ -24,6 +23,7 @@ from parkingd.protocol.api.commands import (
     SetGroupSpaces,
     SetLimit,
     SetRule,
+    UnblockPlate,
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
@@ -64,10 +64,6 @@ BY_THE_LIST = ("plate_denied", "unknown_plate", "permit_in_use", "group_full")
 CHANGES = ("listed", "unlisted", "setting", "snapshot_joined")
 
 
-def _is_over(entry: Listing, at_ms: int) -> bool:
-    return entry.until is not None and at_ms >= entry.until
-
-
 def _span(entry: Listing) -> tuple[int, float]:
     return entry.terms.from_ms or 0, float("inf") if entry.until is None else entry.until
 
@@ -77,29 +73,24 @@ def _is_running(entry: Listing, at_ms: int) -> bool:
     return start <= at_ms < end
 
 
-def _survives(old: Listing, new: Listing, written_ms: int) -> bool:
-    """Whether two entries are separate periods."""
-    (old_start, old_end), (start, end) = _span(old), _span(new)
-    shared = min(end, old_end) - max(start, old_start)
-    if written_ms < old_start and shared > max(end - start, old_end - old_start) / 2:
-        return False
-    if old_start < start:
-        return written_ms < start and (old_start <= written_ms or old_end < end)
-    is_compatible = end <= old_start or old.access == new.access
-    return max(start, written_ms) < old_start and end < old_end and is_compatible
-
-
-def _period_at(periods: list[Listing], at_ms: int) -> Listing:
-    begun = [it for it in periods if _span(it)[0] <= at_ms]
-    left = begun[-1:] + periods[len(begun) :]
-    return next((it for it in left if not _is_over(it, at_ms)), left[0])
-
-
 def _applies(entry: Listing, at_ms: int) -> bool:
     terms = entry.terms
     if not _is_running(entry, at_ms):
         return False
     return not terms.hours or is_within(terms.days, terms.hours, terms.zone, at_ms)
+
+
+def _is_blocked(entries: list[Listing], at_ms: int) -> bool:
+    return any(it.access == ACCESS_DENIED and _applies(it, at_ms) for it in entries)
+
+
+def _ticket(entries: list[Listing], at_ms: int) -> Listing | None:
+    """The ticket that decides, or else one that is outside its hours. A blocked car has none."""
+    running = [it for it in entries if it.access != ACCESS_DENIED and _is_running(it, at_ms)]
+    if _is_blocked(entries, at_ms):
+        return None
+    running.sort(key=lambda it: it.terms.permit.upper())  # It breaks a tie.
+    return max(running, key=lambda it: (_applies(it, at_ms), *_span(it)[::-1]), default=None)
 
 
 class Permits:
@@ -141,6 +132,7 @@ class Permits:
             RecordExit(reading, gate, request): 8,
             ListPlate(self._row(plate)): 5,
             UnlistPlate(plate): 1,
+            UnblockPlate(plate): 1,
             SetRule("admit", rng.choice(("all", "known", "known")), request): 1,
             SetRule("nearmatch", near, request): 1,
             SetGroupSpaces("permits", rng.randrange(3), request): 1,
@@ -251,9 +243,7 @@ class _Model:
         if isinstance(body, Setting):
             self._settings[body.key] = body.value
         elif isinstance(body, Listing) and body.access != ACCESS_NONE and not is_covered:
-            earlier = self._entries.get(body.plate, ())
-            kept = [it for it in earlier if _survives(it, body, physical_ms(event.time))]
-            self._entries[body.plate] = sorted([*kept, body], key=_span)
+            self._entries.setdefault(body.plate, []).append(body)
 
     def _is_inside(self, plate: str) -> bool:
         own = self._line.replica, self._line.event
@@ -294,30 +284,26 @@ class _Model:
     def outcomes(self, plate: str, at_ms: int) -> set[str]:
         """The reasons that a decision at this time may have."""
         by_space = {"ok", "full"}
-        entries = {key: _period_at(it, at_ms) for key, it in self._entries.items()}
-        entry = entries.get(plate)
+        tickets = {key: _ticket(it, at_ms) for key, it in self._entries.items()}
+        own, entry = self._entries.get(plate, []), tickets.get(plate)
         site_ms = at_ms if self._is_clock_trusted else self._earliest_ms
         rule = Reference(self._settings, site_ms, self._is_clock_trusted).rule_at(self._line.gate)
         if rule in ("open", "closed"):
             return {"ok" if rule == "open" else "gate_closed"}
         is_valid = entry is not None and _applies(entry, at_ms)
-        if entry is not None and is_valid and entry.access == ACCESS_DENIED:
+        if _is_blocked(own, at_ms):
             return {"plate_denied"}
         if rule == "all":
             return by_space
-        if entry is not None and not is_valid and not self._is_clock_trusted:
-            entry = _period_at(self._entries[plate], site_ms)  # Its hours do not count.
-            is_valid = entry.access != ACCESS_DENIED and _is_running(entry, site_ms)
+        if not is_valid and not self._is_clock_trusted:
+            entry = _ticket(own, site_ms)  # Its hours do not count.
+            is_valid = entry is not None
         if entry is None or not is_valid:
             return {"unknown_plate"}
         others = {
             other: (self._arrival(other), it.terms.permit.upper() or other)
-            for other, it in entries.items()
-            if it.group == entry.group
-            and it.access != ACCESS_DENIED
-            and _is_running(it, at_ms)
-            and other != plate
-            and self._is_counted(other)
+            for other, it in tickets.items()
+            if it and it.group == entry.group and other != plate and self._is_counted(other)
         }
         queued = [(came, other) for other, (came, _) in others.items()]
         # A car that is inside keeps its position, unless the node takes its stay for ended.
