@@ -26,12 +26,13 @@ def main():
     args = parser.parse_args()
     seeds = range(*map(int, args.seeds.split(":")))
     right, cases = Counter(), defaultdict(list)
-    for seed, keeper, outcomes in _played(seeds, args.tree.resolve()):
+    for seed, keepers, outcomes in _played(seeds, args.tree.resolve()):
+        keeper = keepers[TREE]
         for name, it in outcomes.items():
-            right[name] += true_nights(keeper, it) == len(keeper.nights)
+            right[name] += true_nights(keepers[name], it) == len(keeper.nights)
         for found in findings(keeper, outcomes[PREVIOUS], outcomes[TREE]):
             shown = range(0 if args.trace else found.night, found.night + 1)
-            story = "\n".join(line for it in shown for line in _story(keeper, outcomes, it))
+            story = "\n".join(line for it in shown for line in _story(keepers, outcomes, it))
             cases[found.is_failure, found.cause].append((seed, story))
     _report(cases)
     print(f"of {len(seeds)} sequences, read rightly:", *(f"{k}: {n}" for k, n in right.items()))
@@ -42,7 +43,7 @@ def main():
 
 
 def _played(seeds, tree):
-    """Yields each seed, its keeper, and the outcomes by version."""
+    """Yields each seed, and its keepers and outcomes by version."""
     with TemporaryDirectory() as name, ExitStack() as stack:
         folder, versions = Path(name), {}
         unpack(PREVIOUS, source := folder / PREVIOUS)
@@ -50,20 +51,21 @@ def _played(seeds, tree):
         versions[TREE] = stack.enter_context(Version(tree, folder / "home"))
         for seed in seeds:
             keeper = Keeper(seed)
-            for version in versions.values():
-                version.send(keeper.layout, keeper.nights)
-            yield seed, keeper, {it: version.receive() for it, version in versions.items()}
+            keepers = {PREVIOUS: keeper.without_blocks_by_hand(), TREE: keeper}
+            for it, version in versions.items():
+                version.send(keeper.layout, keepers[it].nights)
+            yield seed, keepers, {it: version.receive() for it, version in versions.items()}
 
 
-def _story(keeper, outcomes, number):
-    layout, night = keeper.layout, keeper.nights[number]
+def _story(keepers, outcomes, number):
+    layout, night = keepers[TREE].layout, keepers[TREE].nights[number]
     yield f"night {number + 1}, {night.day}"
     for words in (*night.by_hand, layout.command):
         yield f"$ parkingd-ctl {shlex.join(words)}"
     yield indent(layout.text(night.rows).rstrip("\n"), "  | ")
     for name, nights in outcomes.items():
-        outcome = nights[number]
-        wrong = dict.fromkeys(f"{it}: {kind}" for kind, it in faults(layout, night, outcome) if it)
+        outcome, truth = nights[number], keepers[name].nights[number]
+        wrong = dict.fromkeys(f"{it}: {kind}" for kind, it in faults(layout, truth, outcome) if it)
         yield "; ".join((f"{name}: status {outcome.status}", *wrong))
         yield indent(outcome.messages.rstrip(), "    ")
     statuses = (status for status, _ in outcomes[TREE][number].on_other_dates)

@@ -5,8 +5,10 @@
    too may stay, if the table of columns shows its column as not used on the other dates.
 3. If the release refuses a file, and the tree admits one of its blocked or expired cars,
    the tree's table shows the values of that column.
-4. The tree admits no car that an attendant has blocked, whatever the release does. Only an explicit
-   word of the file, such as `allow`, lifts that block.
+4. The tree admits no car that an attendant has blocked.
+
+The release lets a file lift or shorten an attendant's block. So it plays each sequence without
+those blocks, and only shows whether the files can be read.
 
 The cases that rules 2 and 3 permit are reported, but are not failures.
 """
@@ -69,7 +71,7 @@ def findings(keeper, release, tree):
 
 def _lost_readings(keeper, release, tree):
     number = true_nights(keeper, tree)
-    if true_nights(keeper, release) > number:
+    if true_nights(keeper.without_blocks_by_hand(), release) > number:
         kind, _ = next(faults(keeper.layout, keeper.nights[number], tree[number]))
         yield Finding(f"right only in the release: {kind}", number)
 

@@ -35,10 +35,6 @@ class Layout:
         self.kind = rng.choices(("billing", "bookings", "plain", "blocks"), (9, 2, 8, 1))[0]
         self.columns: list[Column] = []
         self.keeps_holders = False
-        self.allows_explicitly = False
-        """Whether the file allows its cars explicitly: neither by a flag's word nor by a yes."""
-        self.blocks_explicitly = False
-        """Whether the file blocks its cars by a word that needs no flag."""
         self.explains_limits = not self._has(0.4 if self.header in ("odd", "missing") else 0.08)
         self._draw_columns()
         self._draw_flags()
@@ -133,11 +129,6 @@ class Layout:
 
     def _explain_access(self, reference):
         explained = self._explained.split() if self.explains_limits else []
-        is_plain_word = {"words", "blocked"}.isdisjoint(explained)
-        self.allows_explicitly = self._words[0] in vocabulary.EXPLICIT_ALLOWS or (
-            is_plain_word and self._words[0] not in ("yes", "Y")
-        )
-        self.blocks_explicitly = is_plain_word and "denial" not in explained
         for field in ("access", "blocked"):
             if field in explained:
                 self.command += ["--column", f"{field}={reference}"]

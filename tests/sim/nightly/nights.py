@@ -3,6 +3,7 @@
 Nothing here comes from the product, so that the truth cannot share a fault with the importer.
 """
 
+from copy import copy
 from dataclasses import dataclass, replace
 from datetime import date, timedelta
 from random import Random
@@ -91,6 +92,18 @@ class Keeper:
         self._cars: list[Car] = []
         self.nights = [self._night(number) for number in range(self._rng.randint(3, 5))]
 
+    def without_blocks_by_hand(self):
+        """The same files, with an attendant who neither blocks nor lifts."""
+        other = copy(self)
+        other.nights = [
+            night._replace(
+                by_hand=[it for it in night.by_hand if {"--deny", "unblock"}.isdisjoint(it)],
+                cars=[replace(it, last_day_blocked_by_hand=None) for it in night.cars],
+            )
+            for night in self.nights
+        ]
+        return other
+
     def _has(self, chance):
         return self._rng.random() < chance
 
@@ -110,7 +123,7 @@ class Keeper:
                 car = self._newcomer(is_first=False)
                 car = replace(car, has_row=False, is_listed=False, is_expected=True)
                 cars.append(self._blocked_by_hand(car) if car.plate and car.may_be_blocked else car)
-        self._cars = cars = list(map(self._imported, cars))
+        self._cars = cars
         rows = self.layout.rows([it for it in cars if it.has_row], self._day)
         return Night(self._day, self._by_hand, rows, [it for it in cars if it.plate])
 
@@ -157,19 +170,6 @@ class Keeper:
             return replace(car, is_blocked=not car.is_blocked, history=history)
         return car
 
-    def _imported(self, car):
-        """The car after the import. Only an explicit word of the file lifts a block by hand, or
-        replaces it with a block that ends earlier."""
-        is_replaced = self.layout.blocks_explicitly and car.has_row and car.is_blocked
-        is_running = car.last_day and car.last_day >= self._day
-        if is_replaced and is_running and car.is_blocked_by_hand(car.last_day):
-            return replace(car, last_day_blocked_by_hand=car.last_day)
-        is_allowed = self.layout.allows_explicitly and car.has_row and not car.is_blocked
-        if is_allowed and car.is_blocked_by_hand(self._day):
-            history = "a car whose block by hand the file has lifted"
-            return replace(car, last_day_blocked_by_hand=None, history=history)
-        return car
-
     def _attended(self, car):
         """The car after the attendant may have blocked it, or lifted that block."""
         if not (
@@ -178,7 +178,7 @@ class Keeper:
             return car
         if not car.is_blocked_by_hand(self._day):
             return self._blocked_by_hand(car)
-        self._add_by_hand(car)
+        self._by_hand_for(car, "unblock")
         history = "a car whose block the attendant has lifted"
         return replace(car, last_day_blocked_by_hand=None, history=history)
 
@@ -186,16 +186,16 @@ class Keeper:
         flags, last_day, history = ["--deny"], date.max, "a car with an endless block by hand"
         if self._has(0.4):
             last_day, history = self._in_days(1, 25), "a car with a timed block by hand"
-            flags += ["--until", last_day.isoformat(), "--keep-rest"]
+            flags += ["--until", last_day.isoformat()]
         if self._has(0.5):
             flags += ["--reason", "damaged the barrier"]
         if self._has(0.4):
             flags += ["--group", self._rng.choice(("banned", car.group or "banned"))]
         if self._has(0.4):
             flags.append("--merge")
-        self._add_by_hand(car, *flags)
+        self._by_hand_for(car, "add", *flags)
         return replace(car, last_day_blocked_by_hand=last_day, history=history)
 
-    def _add_by_hand(self, car, *flags):
+    def _by_hand_for(self, car, action, *flags):
         region = ["--region", car.region] if self.layout.has("region") else []
-        self._by_hand.append(["list", "add", car.plate, *region, *flags])
+        self._by_hand.append(["list", action, car.plate, *region, *flags])

@@ -50,8 +50,6 @@ ACCESS = (
 )
 """The name of a column, its word for an allowed car and for a blocked one, and what a command
 explains: the column as `access` or `blocked`, both `words`, or only the `denial`."""
-EXPLICIT_ALLOWS = ("allow", "whitelist", "erlaubt")
-"""They lift any block, even if a flag repeats their meaning."""
 BOOKINGS = (("Status", "confirmed", "cancelled"), ("Buchung", "gebucht", "storniert"))
 """The name of a column, its word for a guest, and its word for a row to leave out."""
 
