@@ -68,9 +68,7 @@ def _faults_of_import(kept, node, before, ending):
         for key in household.keys:
             entry = after.pop(normalise_plate(key), None)  # The node shortens a long tag.
             if household not in excused or entry != before.get(normalise_plate(key)):
-                yield from (
-                    (it, key) for it in _faults_of_car(household, key, entry, kept.today, node)
-                )
+                yield from ((it, key) for it in _faults_of_car(household, key, entry, kept, node))
     if after.pop(STAFF, None) != before[STAFF]:
         yield "another group changed", STAFF
     if after.pop(MOVED_OUT, None) and not excused:
@@ -79,8 +77,8 @@ def _faults_of_import(kept, node, before, ending):
         yield "invented entry", key
 
 
-def _faults_of_car(household, key, entry, today, node):
-    first_day, last_day = household.first_day, household.last_day
+def _faults_of_car(household, key, entry, kept, node):
+    today, first_day, last_day = kept.today, household.first_day, household.last_day
     is_admitted = node.http("enter", plate=key, gate=1)["decision"] == "admitted"
     if is_admitted:
         node.http("exit", plate=key, gate=1)
@@ -97,6 +95,8 @@ def _faults_of_car(household, key, entry, today, node):
         yield "missing entry"
         return
     access, start, end = entry
+    if household.is_blocked and "deny" not in kept.words:  # The dates belong to a ticket.
+        first_day = last_day = None
     is_right = (access == "deny") == household.is_blocked
     is_right &= end == (last_day and last_day + timedelta(1))
     is_right &= max(start or today, today) == max(first_day or today, today)

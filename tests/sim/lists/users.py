@@ -182,8 +182,6 @@ class OfficeUser(User):
         ]
 
     def _confirm(self, preview):
-        for removal in preview["removals"]:
-            self.node.http("list_remove", **removal)
         if rows := list(preview["items"]):
             assert self.node.http("list_rows", rows=rows)["failed"] == []
         return Ending(reported=frozenset(it["line"] for it in preview["left_out"]))
