@@ -2,9 +2,10 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Sequence
+from itertools import islice
 from typing import Final
 
-from parkingd.carpark.operator.list_warnings import EXPIRED, naming
+from parkingd.carpark.operator.list_warnings import DETAILED_MAX, EXPIRED, naming, without_hours
 from parkingd.carpark.operator.list_writes import ListWrite
 from parkingd.carpark.readings.imports import NOT_A_PLATE
 from parkingd.core.cars import ticket_changes
@@ -36,6 +37,8 @@ class RowImport:
         self._unchanged: list[int] = []
         self._failed: list[RowFailure] = []
         self._expired: list[str] = []
+        self._without_hours: dict[str, None] = {}
+        """The warnings about written entries whose days and hours never occur."""
         self.rows: defaultdict[str, list[ListRow]] = defaultdict(list)
         """The rows of each key."""
         for row in rows:
@@ -49,17 +52,20 @@ class RowImport:
     def store(self, key: str) -> None:
         """Apply the rows of this key."""
         rows, write = self.rows[key], self.write
+        before = write.tickets(key)
         lifts_block = all(it.is_denied for it in rows)
         reason = REASON_UNBLOCKED if lifts_block else REASON_ENTRY_REMOVED
         given = [Row(it.ticket, it.keeps, it.merges, regroups=True) for it in rows if not it.change]
         try:
-            entries = _exchanged(write.tickets(key), rows, write.now_ms)
+            entries = _exchanged(before, rows, write.now_ms)
             entries = ticket_changes.imported(entries, given, write.now_ms)
             if not write.change(key, entries, reason):
                 self._unchanged += [it.line for it in rows]
         except ValueError as error:
             self._failed += [RowFailure(it.line, str(error)) for it in rows]
             return
+        for entry in (it for it in entries if it.end > write.now_ms and it not in before):
+            self._without_hours |= dict.fromkeys(without_hours(entry, write.now_ms))
         is_removal = all(it.change == DROP for it in rows)
         if not is_removal and all(it.end <= write.now_ms for it in entries):
             self._expired.append(key)
@@ -72,7 +78,7 @@ class RowImport:
         if zones := sorted({zone_name(it.terms.zone) for it in written if it.terms.is_weekly}):
             text = f"days and hours are in the time zone {', '.join(zones)}"
             warnings.append(Coded(text, "schedule_zone"))
-        warnings += self.write.warnings()
+        warnings += [*islice(self._without_hours, DETAILED_MAX), *self.write.warnings()]
         if self._expired:
             warnings.append(naming(EXPIRED, ", ".join(self._expired)))
         permit_by_plate = {it.plate: it.terms.permit for it in written}

@@ -73,7 +73,7 @@ def added(
         raise ValueError(ONLY_BLOCKED)
     if row.merges and not (pool or new.is_denied or new.start) and not _is_other_ticket(row):
         # Otherwise a note for a guest would give the guest an endless ticket.
-        pool = [it for it in entries if it.booked and it.end > now_ms]
+        pool = _deciding_first([it for it in entries if it.booked], row, now_ms)
     named = [it for it in pool if _names(row, it, now_ms)]
     if not replaces and (len(named) > 1 if new.is_denied else _cuts_two_groups(named, row, now_ms)):
         raise ValueError(SEVERAL_ENTRIES)
@@ -205,7 +205,6 @@ def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
     pool = [it for it in kind if not it.booked]
     if row.gives("group"):
         own = [it for it in kind if is_same_group(it.group, new.group)]
-        own = [it for it in own if it.end > now_ms or not it.booked]
         pool = own if own or not row.regroups else pool
     pool = [it for it in pool if it.end > now_ms] or [it for it in pool if not it.is_denied]
     return _deciding_first(pool, row, now_ms)
@@ -247,10 +246,10 @@ def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Ed
     earlier = [it for it in own if it.start < end_ms] or own
     cut = [it for it in earlier if it.end > end_ms]
     ending = cut or [max(earlier, key=_end_of)]
-    renewals = _continuing(cut, [it for it in own if it not in earlier])
+    renewals = _renewals(cut, [it for it in own if it not in earlier])
     without_end = row._replace(omitted=(*row.omitted, "until_ms"))
     others = [merged(it, without_end) for it in named if it not in (*ending, *renewals)]
-    return Edit(kept, [*(merged(it, row) for it in ending), *others])
+    return Edit([*kept, *others], [merged(it, row) for it in ending])
 
 
 def _cuts_two_groups(named: Sequence[Ticket], row: Row, now_ms: int) -> bool:
@@ -269,15 +268,14 @@ def _with_kept_dates(row: Row, pool: Sequence[Ticket]) -> Row:
     return row._replace(ticket=row.ticket._replace(**dates))
 
 
-def _continuing(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket]:
-    """Those of the later tickets that continue these without a gap, as a renewal does."""
-    reach_ms = max(map(_end_of, tickets), default=0)
-    found = []
+def _renewals(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket]:
+    """Those of the later tickets that continue one of these without a gap, on the same terms."""
+    chain = list(tickets)
     for ticket in sorted(later, key=attrgetter("start")):
-        if ticket.start <= reach_ms:
-            found.append(ticket)
-            reach_ms = max(reach_ms, ticket.end)
-    return found
+        dates = ticket.start, ticket.end
+        if any(ticket.start <= it.end and it.during(dates) == ticket for it in chain):
+            chain.append(ticket)
+    return chain[len(tickets) :]
 
 
 def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row, now_ms: int) -> Ticket:
