@@ -35,12 +35,6 @@ def items(box):
     return [it for page in box.replies[handle] for it in to_document(page)[1]["items"]]
 
 
-def groups_on(box, *days):
-    """The group of the entry in effect on each day; None if there is none."""
-    found = (box.node.state.rights_of(PLATE, day(box, it)).in_effect for it in days)
-    return [it and it[6] for it in found]
-
-
 class Diary:
     """Writes and reads the same plate while time passes. Days count from the day of creation."""
 

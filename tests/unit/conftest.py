@@ -1,7 +1,10 @@
-"""Fixtures for scripted tests: an empty cluster, and two nodes in it."""
+"""Fixtures for scripted tests: an empty cluster, two nodes in it, and one with its clients."""
+
+from pathlib import Path
 
 import pytest
 
+from tests.support.list_desk import Desk
 from tests.support.scripted import Box, Stage
 
 
@@ -16,3 +19,8 @@ def pair(stage: Stage) -> tuple[Box, Box]:
     a, b = stage.found("a", "b")
     stage.pass_ms(5_000)
     return a, b
+
+
+@pytest.fixture
+def desk(tmp_path: Path) -> Desk:
+    return Desk(tmp_path)

@@ -26,7 +26,7 @@ from parkingd.protocol.api.outcomes import (
     Lot,
     SettingList,
 )
-from tests.support.rows import LISTED_ACCESS, LISTED_GROUP, LISTED_TIME, ROW_PLATE
+from tests.support.rows import LISTED_TIME, ROW_PLATE
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, decision, serves, wait_until
 
@@ -165,27 +165,6 @@ def test_a_removal_from_the_list_reaches_every_node() -> None:
     assert plates(c) == ["KA315"]
     assert b.ask(UnlistPlate("KA314"), Failure).code == ErrorCode.NOT_LISTED
     assert b.ask(UnlistPlate("?"), Failure).code == ErrorCode.INVALID_PLATE
-
-
-def test_of_two_concurrent_changes_the_last_writer_wins() -> None:
-    stage = Stage()
-    a, b = stage.found("a", "b")
-    put(a, "KA314", "season")
-    stage.pass_ms(1_000)
-    stage.partition("b")
-    put(a, "KA314", "staff")
-    stage.pass_ms(1_000)
-    put(b, "KA314", denied=True)
-    stage.pass_ms(5_000)
-    stage.heal()
-    stage.pass_ms(4_000)
-    for box in (a, b):
-        assert [row[LISTED_ACCESS] for row in listed(box)] == ["deny"]
-    put(a, "KA314", "staff")
-    stage.pass_ms(1_000)
-    for box in (a, b):
-        assert len(box.node.state.plate_list.entries) == 1
-        assert [row[LISTED_GROUP] for row in listed(box)] == ["staff"]
 
 
 def test_the_list_survives_a_restart_and_is_part_of_a_snapshot() -> None:

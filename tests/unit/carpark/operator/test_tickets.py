@@ -1,10 +1,8 @@
-"""Periods, holders and merging writes of the list of known plates."""
-
-from random import Random
+"""Which entry of a plate decides, what the responses say about it, and the limits of the list."""
 
 import pytest
 
-from parkingd.formats.documents.document_values import rfc3339
+from parkingd.errors import UsageError
 from parkingd.protocol.api.commands import (
     ForgetPlate,
     LetIn,
@@ -12,99 +10,172 @@ from parkingd.protocol.api.commands import (
     MoveTicket,
     ReadLot,
     SetGroupSpaces,
-    UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow, entry_row
 from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
 from parkingd.protocol.replication.rerecording import _listing
+from parkingd.protocol.values.limits import ENTRIES_MAX
+from tests.support.list_desk import remarks, table
 from tests.support.ruled_lots import enter, lot_with, seen_by_a_lane
 from tests.support.scripted import Stage
-from tests.support.tickets import PLATE, add, codes, day, groups_on, items, span
+from tests.support.tickets import PLATE, add, codes, items, span
 
 FACTS = {"group": "season", "reason": "bay 12", "permit": "P17", "holder": "Example Ltd"}
-SHORTENED = ["access_shortened", "dates_changed"]
 
 
-@pytest.mark.parametrize(
-    ("first", "group", "expected"),
-    [
-        (20, "a", ["a", "a", "a", None]),
-        (10, "a", ["a", "a", "a", None]),
-        (30, "a", ["a", None, "a", None]),
-        (20, "b", ["a", "b", "b", None]),
-    ],
-)
-def test_a_later_period_leaves_the_present_one_in_effect(first, group, expected):
-    a, b = lot_with("a", "b", admit="known")
-    add(a, -300, 20, group="a")
-    assert "present period stays" in add(a, first, 385, group=group).what
-    a.stage.pass_ms(500)
-    assert enter(b, PLATE).reason == "ok"
-    assert groups_on(b, 1, 25, 384, 385) == expected
-    assert [len(it["later"]) for it in items(b)] == [0 if expected[1] == "a" else 1]
-    assert add(a, -300, 20, group="a", reason="the same period again").warnings == ()
-    assert groups_on(a, 1, 25, 384, 385) == expected
+@table("entries days", """
+    a ..3, b 3..5, a 7.. | aabb..aaa
+    a ..8, b 2..4 | aaaaaaa..
+    a ..4, b 2..8 | abbbbbb..
+    a ..8, b 3..8 | aabbbbb..
+    b, a | aaaaaaaaa
+    a 3..5, booking h 1..9 | hhaahhhh.
+    a days=mon-fri, b ..9 days=fri,sat | aaaab.aaa
+    a days=mon-fri, booking h 4..7 | aaaahhaaa
+    a, block 3..5 | aaXXaaaaa
+    a, block days=sat | aaaaXaaaa
+    a, block ..3 region=D | XXaaaaaaa
+    a region=D, block ..3 | XXaaaaaaa
+    a, b ..3 region=D | aaaaaaaaa
+    booking h 1..5, b ..3 region=D | bbhh.....
+""")  # fmt: skip
+def test_any_block_denies_and_otherwise_one_ticket_decides(desk, entries, days):
+    """Day 1 is a Tuesday."""
+    assert desk.store(entries).days() == days
+
+
+def test_a_returning_car_with_an_expired_ticket_gets_in_after_a_plain_add(desk):
+    desk.store("a -9..-1").node.ctl("set", "admit", "known")
+    assert enter(desk.box, PLATE).decision == "denied"
+    desk.do("add")
+    assert (enter(desk.box, PLATE).decision, desk.days()) == ("admitted", "aaaaaaaaa")
+
+
+@table("entries later", """
+    a ..2 holder=Ann, a 2..3, a 3..9 | a 3..9
+    a ..1, a 1..2, booking h 2..3, booking h 5..7 | a 1..2, booking h 5..7
+    a ..2, block ..3, block 5.. | a ..2, block 5..
+    booking h 1..2, booking h 2..3 | booking h 2..3
+""")  # fmt: skip
+def test_of_its_expired_entries_a_plate_keeps_only_the_last_ticket(desk, entries, later):
+    desk.store(entries).go_to(4)
+    assert desk.entries() == later
+
+
+@table("entries state day following", """
+    | unlisted | |
+    a | valid | |
+    a ..3, b 3..5 | valid | 5 | expired
+    a 2..5 | not_begun | 2 | valid
+    a ..-1 | expired | |
+    a, block ..3 | blocked | 3 | valid
+    a, block 30.. region=D | valid | 30 | blocked
+    a days=sat | outside_hours | 5 | valid
+    a days=mon-fri | valid | 5 | outside_hours
+    a days=mon-fri, b days=sat,sun | valid | |
+    a ..90 days=mon-fri, b ..90 days=sat,sun | valid | 90 | expired
+    a days=sat, block days=sat | outside_hours | 5 | blocked
+""")  # fmt: skip
+def test_the_outlook_is_a_cars_state_and_its_next_change(desk, entries, state, day, following):
+    desk.store(entries).node.http("list_add", plate="M77")
+    found = desk.node.http("list", plate="ka-314")
+    until = desk.dated(f"@{day}") if day else None
+    assert found["outlook"] == {"state": state, "until": until, "next_state": following or None}
+    assert [it["plate"] for it in found["items"]] == [it for it in desk.listed() if it != "M77"]
+
+
+@table("before command what deciding", """
+    a ..9 | add --group b ..20 | KA314 is known, of the group b, until the end of 2026-10-10 UTC
+        | allow b
+    a | add --deny 2.. | KA314 is denied, of the group a, from 2026-09-23 00:00 UTC without an end
+        | allow a
+    block | add --permit P
+        | KA314 is known, with the permit P (one car at a time); a block denies the car now | deny
+    block region=D | add --deny --reason x | KA314 is denied | deny
+    | add --days sat --zone UTC | KA314 is known, sat (UTC) |
+    a, block | unblock | removed 1 block (without an end) | allow a
+    a, b -3.. | remove -3.. | removed 1 ticket (of the group b) | allow a
+    a, b, block | remove | removed 2 tickets and 1 block; KA314 is not on the list any more |
+    a, block | move M77 | M77 has the entries of KA314, which stays blocked | deny
+""")  # fmt: skip
+def test_a_response_has_all_entries_and_marks_the_one_that_decides(
+    desk, before, command, what, deciding
+):
+    done = desk.store(before).do(command)
+    marked = [f"{it['access']} {it['group']}".strip() for it in done["entries"] if it["decides"]]
+    assert (done["what"], ", ".join(marked)) == (what, deciding)
+    plate = "M77" if command.startswith("move") else PLATE
+    listed = desk.node.http("list", plate=plate)["items"]
+    assert len(done["entries"]) == sum(1 + len(it["later"]) for it in listed)
+
+
+def test_the_terminal_shows_the_entries_of_a_response_as_a_table(desk):
+    _, out, _ = desk.store("staff").node.run(*desk.words("add --deny"), "--output=table")
+    header, block, ticket = (it.split() for it in out.split("\n\n")[-1].splitlines())
+    assert (header[0], header[-1], "entries" in out) == ("PLATE", "DECIDES", False)
+    assert (block[1], block[-1], ticket[1], "now" in ticket) == ("deny", "now", "allow", False)
+
+
+@table("before command codes", """
+    a ..9 | add 9..20 |
+    a 30..90 holder=Ann | add ..9 --group b |
+    a ..9, a -1..20 | add ..5 --from @-1 | access_shortened dates_changed
+    a ..9, b ..20 | add ..5 --group a |
+    a ..9 | add ..-1 | entry_expired access_shortened dates_changed
+    a | add --days sat | details_replaced
+    a holder=Ann | add --merge --holder '' | details_replaced
+    a holder=Ann | add --holder Bob |
+    a | add --deny |
+    block 5..9 | add ..6 | blocks_stay
+    block 5..9 | add ..5 |
+    block | add --region D | blocks_stay
+    a days=mon-fri | add 5..6 | days_outside_period
+    a days=mon-fri | add 5..6 --days sat |
+    a | move M77 |
+""")  # fmt: skip
+def test_a_write_warns_of_what_it_takes_away_or_leaves_without_effect(desk, before, command, codes):
+    assert remarks(desk.store(before).do(command)) == codes.split()
+
+
+@table("before command reasons", """
+    a, block | remove | None
+    a, b | remove --group a | entry removed
+    a, block | unblock | block lifted
+    block | unblock | None
+    a, block 3.. | remove 3.. | block lifted
+    a, booking h 1..3 | remove --only-group h 1.. | booking cancelled
+    a, block | move M77 | moved
+    a | add ..5 |
+""")  # fmt: skip
+def test_the_journal_gives_a_reason_if_the_plate_keeps_entries(desk, before, command, reasons):
+    desk.store(before).do(command)
+    assert ", ".join(str(it.reason) for it in desk.box.lines("unlisted")) == reasons
+
+
+@pytest.mark.parametrize(("kind", "flag", "other"), [("a", "", "--deny"), ("block", "--deny", "")])
+def test_a_plate_has_250_entries_of_each_kind_and_all_can_be_removed(desk, kind, flag, other):
+    peer = desk.box.stage.box("b", 2).start(knows=["a"])
+    desk.store(", ".join(f"{kind} {it}..{it + 1}" for it in range(1, ENTRIES_MAX)))
+    assert desk.do(f"add {flag} 300..301; add {flag} 400..401")["code"] == ErrorCode.LIST_FULL
+    assert len(desk.do(f"add {flag} --merge 300..302; add {other}")["entries"]) == 251
+    desk.box.stage.pass_ms(8_000)
+    assert len(peer.node.state.plate_list.entries) == 251
+    desk.do("remove")
+    desk.box.stage.pass_ms(1_000)
+    assert items(desk.box) == items(peer) == []
 
 
 @pytest.mark.parametrize("group", "ab")
-def test_importing_two_periods_is_idempotent(group):
+def test_importing_two_tickets_is_idempotent(group):
     (a,) = lot_with("a")
-    periods = span(a, -300, 20) | {"group": "a"}, span(a, 20, 385) | {"group": group}
-    command = ListPlates(tuple(entry_row(line, PLATE, it) for line, it in enumerate(periods, 1)))
+    tickets = span(a, -300, 20) | {"group": "a"}, span(a, 20, 385) | {"group": group}
+    command = ListPlates(tuple(entry_row(line, PLATE, it) for line, it in enumerate(tickets, 1)))
     first, second = a.ask(command, ImportResult), a.ask(command, ImportResult)
     assert (first.accepted, first.warnings, second.accepted, second.warnings) == (2, (), 0, ())
 
 
-@pytest.mark.parametrize("merge", [False, True])
-def test_a_renewal_extends_the_ticket_and_ends_with_it(merge):
-    (a,) = lot_with("a")
-    add(a, end=20, **FACTS)
-    assert codes(add(a, 20, 385, merge=merge, **FACTS)) == ([] if merge else ["earlier_kept"])
-    assert [(it["until"], it["later"]) for it in items(a)] == [(rfc3339(day(a, 385)), [])]
-    assert codes(add(a, end=5, merge=merge, **FACTS))[:2] == SHORTENED
-    assert groups_on(a, 4, 5, 25) == ["season", None, None]
-
-
-def test_an_edit_covers_the_renewal_and_the_old_end_only_names_it():
-    (a,) = lot_with("a")
-    add(a, end=20, group="a")
-    add(a, 20, 385, merge=True)
-    add(a, group="b", merge=True, period_ms=0)
-    assert codes(add(a, end=20, group="b")) == ["later_kept"]
-    assert groups_on(a, 1, 25) == ["b", "b"]
-    a.ask(UnlistPlate(PLATE, day(a, 20)), Change)
-    assert groups_on(a, 1, 25) == ["b", None]
-
-
-def test_shortening_names_a_different_later_period_in_local_time_and_replace_ends_it():
-    (a,) = lot_with("a", timezone="Asia/Tokyo JST-9")
-    add(a, end=20, group="a")
-    add(a, 20, 385, group="b")
-    warning, *_ = add(a, end=5, merge=True).warnings
-    assert warning.endswith(f"KA314 ({rfc3339(day(a, 20))[:10]} 09:00)")
-    add(a, 10, 12, group="c", replace=True)
-    assert groups_on(a, 1, 11, 25) == [None, "c", None]
-
-
-@pytest.mark.parametrize("group", "ab")
-def test_ending_a_ticket_within_a_later_period_keeps_the_time_before(group):
-    (a,) = lot_with("a")
-    add(a, end=20, group="a")
-    add(a, 20, 385, group=group)
-    add(a, 400, 500, group="c")
-    assert codes(add(a, end=100, merge=True, replace=True)) == SHORTENED
-    assert groups_on(a, 1, 99, 100, 450) == ["a", group, None, None]
-
-
-def test_rows_that_leave_a_plate_expired_get_a_warning():
-    (a,) = lot_with("a")
-    add(a, end=-5)
-    rows = (entry_row(1, PLATE, {"merge": True, "group": "staff"}),)
-    assert codes(a.ask(ListPlates(rows), ImportResult)) == ["plates_expired"]
-
-
 @pytest.mark.parametrize("admission", ["local", "strong"])
-def test_a_ticket_moves_to_another_plate_with_all_its_periods(admission):
+def test_a_ticket_moves_to_another_plate_with_all_its_fields(admission):
     a, b = Stage().found("a", "b", admission=admission)
     add(a, end=20, **FACTS)
     add(a, 30, 385, group="b")
@@ -115,70 +186,40 @@ def test_a_ticket_moves_to_another_plate_with_all_its_periods(admission):
     assert new == old | {"plate": "M77", "time": new["time"]}
 
 
-def test_a_replacing_write_names_what_is_lost():
-    (a,) = lot_with("a")
-    add(a, end=100, **FACTS)
-    assert add(a, end=30).warnings[:1] == (
+def test_a_move_names_the_details_of_the_expired_entry_that_it_replaces(desk):
+    desk.store("a").add(None, -1, plate="M77", holder="Example Ltd")
+    assert remarks(desk.do("move M77")) == ["details_replaced"]
+
+
+def test_a_replacing_write_names_what_is_lost(desk):
+    add(desk.box, end=100, **FACTS)
+    assert add(desk.box, end=30, replace=True).warnings == (
         "the request takes away 70 days of access, the holder 'Example Ltd', the group 'season',"
         " the reason 'bay 12', the permit 'P17' from KA314",
+        "KA314 is now valid until the end of 2026-10-20 UTC;"
+        " it was valid until the end of 2026-12-29 UTC",
     )
 
 
-def test_an_earlier_period_takes_nothing_from_one_that_has_not_begun():
-    (a,) = lot_with("a")
-    add(a, 30, 385, **FACTS)
-    assert add(a, end=20).warnings == ()
+def test_period_names_the_entry_to_edit_and_a_retry_changes_no_other(desk):
+    desk.store("a, b 30..40 holder=Ann, block 70..")
+    desk.add(50, 60, period_ms=desk.ms(30))
+    assert desk.add(50, 60, Failure, period_ms=desk.ms(30)).code == ErrorCode.NOT_LISTED
+    desk.add(None, None, group="c", period_ms=0)
+    desk.add(None, 80, period_ms=desk.ms(70))
+    assert desk.entries() == "c, b 50..60 holder=Ann, block 70..80"
 
 
-@pytest.mark.parametrize(("shift", "periods"), [(-1, 1), (1, 1), (29, 2)])
-def test_a_slightly_shifted_future_period_corrects_the_first(shift, periods):
-    (a,) = lot_with("a")
-    add(a, 30, 60)
-    add(a, 30 + shift, 60 + shift)
-    assert len(a.node.state.plate_list.entries) == periods
+def test_access_or_a_group_tells_apart_the_entries_with_one_start(desk):
+    desk.store("a, b, block")
+    for unclear in ({}, {"access": "allow"}):
+        assert desk.add(None, 9, Failure, period_ms=0, **unclear).code == ErrorCode.USAGE
+    desk.add(None, 5, period_ms=0, access="deny")
+    desk.add(None, 9, period_ms=0, group="b")
+    assert desk.entries() == "block ..5, b ..9, a"
 
 
-def test_a_merging_write_changes_only_what_it_mentions():
-    (a,) = lot_with("a")
-    add(a, end=20, **FACTS)
-    assert codes(add(a, 30, 385, merge=True)) == ["earlier_kept"]
-    assert add(a, reason="bay 13", merge=True).warnings == ()
-    add(a, merge=True, clear="until")
-    (item,) = items(a)
-    for period in (item, *item["later"]):
-        assert period.items() >= (FACTS | {"reason": "bay 13"}).items()
-    assert groups_on(a, 1, 25, 999) == ["season", None, "season"]
-
-
-@pytest.mark.parametrize("merge", [False, True])
-def test_neither_the_times_of_a_ticket_nor_its_renewal_end_a_block(merge):
-    (a,) = lot_with("a")
-    add(a, end=20, days="sat", zone="UTC UTC0")
-    add(a, 30, 385)
-    assert "days of access" in add(a, access="deny", merge=merge).warnings[0]
-    assert all(a.node.state.rights_of(PLATE, day(a, it)).is_blocked for it in (1, 2, 25, 40, 999))
-
-
-def test_a_later_ticket_leaves_a_block_until_its_start_and_warns():
-    (a,) = lot_with("a")
-    add(a, access="deny")
-    assert add(a, 30, 385).warnings[1] == "the request lifts the denial of KA314"
-    assert enter(a, PLATE).reason == "plate_denied"
-
-
-def test_one_period_can_be_edited_and_removed_and_a_retry_removes_no_other():
-    (a,) = lot_with("a")
-    add(a, group="a")
-    add(a, 30, 40, group="b")
-    add(a, 50, 60, merge=True, period_ms=day(a, 30))
-    add(a, group="c", merge=True, period_ms=0)
-    assert groups_on(a, 35, 55, 65) == ["c", "b", None]
-    a.ask(UnlistPlate(PLATE, day(a, 50)), Change)
-    assert a.ask(UnlistPlate(PLATE, day(a, 50)), Failure).code == ErrorCode.NOT_LISTED
-    assert groups_on(a, 55) == ["c"]
-
-
-def test_a_parked_car_changes_its_group_when_the_next_period_begins():
+def test_a_parked_car_changes_its_group_when_the_next_ticket_begins():
     (a,) = lot_with("a")
     a.ask(SetGroupSpaces("b", 5, None), Change)
     add(a, group="a")
@@ -190,7 +231,7 @@ def test_a_parked_car_changes_its_group_when_the_next_period_begins():
 
 
 @pytest.mark.parametrize("lost", [0, 1])
-def test_a_repair_restores_one_period_without_covering_the_other(lost):
+def test_a_repair_restores_one_entry_without_covering_the_other(lost):
     (a,) = lot_with("a")
     add(a, end=20)
     add(a, 30, 385)
@@ -201,64 +242,20 @@ def test_a_repair_restores_one_period_without_covering_the_other(lost):
     assert _listing(state, entry).covers == ()
 
 
-@pytest.mark.parametrize("seed", range(4))
-def test_no_sequence_of_writes_takes_access_or_lifts_a_block_in_silence(seed):
-    (a,) = lot_with("a")
-    rng, plates = Random(seed), a.node.state.plate_list
-
-    def rights():
-        return {
-            (it, e[4])
-            for it in range(1, 12)
-            if (e := a.node.state.rights_of(PLATE, day(a, it)).in_effect)
-        }
-
-    for _ in range(150):
-        first, end = sorted(rng.sample(range(-2, 11), 2))
-        args = {"access": rng.choice([None, "allow", "deny"]), "group": rng.choice([None, *"ab"])}
-        args |= {"merge": rng.random() < 0.5, "period_ms": rng.choice([None, None, day(a, end)])}
-        before = rights()
-        done = add(a, rng.choice([None, first, first]), rng.choice([None, end]), object, **args)
-        said = str(getattr(done, "warnings", ()))
-        assert before <= rights() or "access" in said or "lifts" in said
-        assert len(plates.entries) == len(plates.periods(PLATE, a.now.wall_ms))
-
-
 @pytest.mark.parametrize("first", ["OLD0", "OLD9"])
 def test_the_entry_that_expired_first_gives_way(first, monkeypatch):
     monkeypatch.setattr("parkingd.carpark.operator.list_writes.LISTED_MAX", 3)
     (a,) = lot_with("a")
     for plate, end in (("OLD1", -1), (first, -9), (PLATE, 20)):
         add(a, end=end, plate=plate)
-    assert codes(add(a, 30, 385)) == ["earlier_kept"]
+    assert add(a, 30, 385).warnings == ()
     assert add(a, plate="NEW1").warnings[0].endswith(f"were removed: {first}")
     done = a.ask(ListPlates((ListRow(1, "NEW2"), ListRow(2, "OLD1"))), ImportResult)
     assert [it.line for it in done.failed] == [1]
     assert [it["plate"] for it in items(a)] == [PLATE, "NEW1", "OLD1"]
 
 
-@pytest.mark.parametrize("skew_ms", [0, 3_600_000])
-def test_a_later_period_rewrites_the_present_one_only_if_a_fast_clock_has_stamped_it(skew_ms):
-    (a,) = lot_with("a")
-    a.skew_ms = skew_ms
-    add(a, end=20, group="a")
-    a.skew_ms = 0
-    a.stage.pass_ms(100)
-    (before,) = items(a)
-    add(a, 30, 385, group="b")
-    assert (items(a)[0]["time"] != before["time"]) == bool(skew_ms)
-    assert groups_on(a, 1, 31) == ["a", "b"]
-
-
-def test_the_list_shows_the_source_of_a_block_in_a_later_period():
-    (a,) = lot_with("a")
-    add(a, end=20)
-    add(a, 30, 40, access="deny")
-    (item,) = items(a)
-    assert [it.get("block_source") for it in (item, *item["later"])] == [None, "explicit"]
-
-
-def test_forget_erases_every_period():
+def test_forget_erases_every_entry():
     a, b = lot_with("a", "b")
     add(a, end=20, **FACTS)
     add(a, 30, 385, **FACTS)
@@ -285,3 +282,8 @@ def test_rereads_of_a_denied_car_are_one_denial():
         assert enter(a, PLATE).reason == "unknown_plate"
         a.stage.pass_ms(pause_ms)
     assert len(a.lines("denied")) == 2
+
+
+def test_keep_rest_excludes_replace(desk):
+    with pytest.raises(UsageError, match="keep_rest"):
+        desk.add(None, 9, keep_rest=True, replace=True)

@@ -1,0 +1,97 @@
+"""`list_rows` with ``change`` drops and adds whole entries, as the office and imports do."""
+
+import pytest
+
+from parkingd.carpark.operator.list_rows import ENTRY_CHANGED
+from parkingd.core.cars.tickets import Ticket
+from parkingd.core.events.kinds import ACCESS_ALLOWED, Listing
+from parkingd.core.events.terms import Terms
+from parkingd.formats.documents.document_values import entry_item
+from tests.support.list_desk import remarks, table
+from tests.support.tickets import PLATE
+
+
+def exchange(desk, dropped, added):
+    rows = [
+        {"plate": PLATE, **entry_item(it._replace(booking=None)), "change": change}
+        for change, entries in (("drop", dropped), ("add", added))
+        for it in desk.parsed(entries)
+    ]
+    return desk.node.http("list_rows", rows=rows)
+
+
+@table("before dropped added after", """
+    a ..9, a ..5, block | a ..9 | a ..20 | a ..5, a ..20, block
+    a holder=Ann | | a ..5 | a ..5, a holder=Ann
+    a days=sat, block | a days=sat | | block
+    block, block source=file:/x | block source=file:/x | | block
+    block source=explicit | block | block ..5 | block ..5
+    block source=file:/x | block source=file:/x | block ..5 source= | block ..5
+    a 1..3 | a ..-1 | a ..9 | a ..9, a 1..3
+    booking h 1..5 | h 1..5 | h 2..4 reason=x | booking h 2..4 reason=x
+    booking h 1..5 | h 1..5 | h 1..6 | h 1..6
+    booking h 1..5 | h 1..5 | b 1..5 | b 1..5
+    booking h 1..9 | h 1..9 | h 5..7, h 1..3 | booking h 1..3, h 5..7
+    a 2..9, booking h 1..5 | a 2..9, h 1..5 | h 2..4, a 3..9 | booking h 2..4, a 3..9
+    booking h 1..5 | | h 1..5 | booking h 1..5
+""")  # fmt: skip
+def test_rows_exchange_exactly_their_entries_and_only_once(desk, before, dropped, added, after):
+    assert exchange(desk.store(before), dropped, added)["failed"] == []
+    again = exchange(desk, dropped, added)
+    assert (again["accepted"], again["failed"], desk.entries()) == (0, [], after)
+
+
+def test_the_rows_of_a_plate_fail_together_if_their_entry_was_changed_meanwhile(desk):
+    done = exchange(desk.store("a ..9 holder=Ann"), "a ..9", "a ..20")
+    assert [it["reason"] for it in done["failed"]] == [ENTRY_CHANGED] * 2
+    assert (done["accepted"], desk.entries()) == (0, "a ..9 holder=Ann")
+
+
+def test_a_changed_booking_keeps_the_start_that_names_it(desk):
+    exchange(desk.store("booking h 1..5"), "h 1..5", "h 2..4")
+    assert desk.after("remove --only-group h 1..") == ""
+
+
+def test_a_changed_ticket_keeps_the_terms_of_a_later_version(desk):
+    state, terms = desk.box.node.state, Terms(block_source="person", unknown=(7,))
+    desk.box.node._shared.replica.mint(Listing(PLATE, ACCESS_ALLOWED, terms=terms), 0)
+    exchange(desk, "..", "block, a")
+    found = {it._replace(block_source="") for it in state.plate_list.tickets(PLATE, 0)}
+    assert found == {Ticket(True), Ticket(group="a", unknown=(7,))}
+
+
+@table("before dropped added codes", """
+    | | a ..-1 | plates_expired
+    a ..-1, block | block | |
+    a ..-1 | | block |
+    a days=sat | a days=sat | |
+    | | a days=sat | schedule_zone
+    | | a 1..2 days=sat | schedule_zone days_outside_period
+    block | | a | blocks_stay
+    a ..9 | a ..9 | a ..5 | access_shortened dates_changed
+""")  # fmt: skip
+def test_rows_warn_only_of_the_entries_that_they_add(desk, before, dropped, added, codes):
+    assert remarks(exchange(desk.store(before), dropped, added)) == codes.split()
+
+
+@pytest.mark.parametrize(
+    ("dropped", "reason"),
+    [("block", "block lifted"), ("a", "entry removed"), ("a, block", "entry removed")],
+)
+def test_the_journal_says_what_the_rows_have_dropped(desk, dropped, reason):
+    exchange(desk.store("a, b, block"), dropped, "")
+    assert [it.reason for it in desk.box.lines("unlisted")] == [reason]
+
+
+@pytest.mark.parametrize(
+    ("fields", "after"),
+    [
+        ({}, "b ..9 holder=Ann"),
+        ({"merge": True}, "b ..9 holder=Ann, b 20..30"),
+        ({"access": "deny"}, "a ..9 holder=Ann, block b holder=Ann"),
+    ],
+)
+def test_a_row_without_change_keeps_the_fields_that_it_omits(desk, fields, after):
+    desk.store("a ..9 holder=Ann, a 20..30")
+    desk.node.http("list_rows", rows=[{"plate": PLATE, "group": "b", **fields}])
+    assert desk.entries().removesuffix(", a 20..30") == after
