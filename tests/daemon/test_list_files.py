@@ -52,9 +52,8 @@ def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
     gary.read(*importing, "--zone", "UTC")
     gary.read("set", "time-zone", "Europe/Berlin")
     gary.read(*importing)
-    assert {(it["zone"], len(it["parts"])) for it in gary.read("list")["items"]} == {
-        ("Europe/Berlin", 2)
-    }
+    zones = {(it["zone"], it["later"][0]["zone"]) for it in gary.read("list")["items"]}
+    assert zones == {("Europe/Berlin", "Europe/Berlin")}
 
 
 @pytest.mark.slow

@@ -22,7 +22,7 @@ def listed(node: Importer) -> list[str]:
 
 def test_a_failed_removal_stops_the_import(node: Importer) -> None:
     node.command(Import("OLD1\nOLD2", **STAFF))
-    failing = Failing("list_remove", 1, is_carried_out=False)
+    failing = Failing("list_rows", 2, is_carried_out=False)
     status, _ = node.send("command", Import("NEW1", **STAFF), failing)
     assert status != 0
     assert listed(node) == ["NEW1", "OLD1", "OLD2"]
@@ -36,13 +36,11 @@ def test_a_row_that_the_node_refuses_says_nothing_of_removals_if_there_are_none(
     assert (status, result["warnings"]) == (1, [])
 
 
-def test_a_change_of_only_the_source_of_a_block_is_described(
-    node: Importer, tmp_path: Path
-) -> None:
+def test_a_second_block_of_a_plate_is_described(node: Importer, tmp_path: Path) -> None:
     node.command(Import("plate,status\nKA314,overdue", words=("overdue=deny",)))
     (file := tmp_path / "blocked.csv").write_text("KA314")
     _, _, err = node.run("list", "import", file, "--deny")
-    assert "changed KA314: the block is now explicit" in err
+    assert "changed KA314: gets a block" in err
 
 
 @pytest.mark.parametrize(

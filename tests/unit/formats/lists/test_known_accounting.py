@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.core.cars.tickets import Ticket
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import period_item
+from parkingd.formats.documents.document_values import entry_item
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import KnownList, PlateRow, ReadOptions
 from parkingd.formats.lists.known_plan import ImportPlan
@@ -21,7 +21,7 @@ def doubts(text, *columns, **options):
 
 
 def entry_of(plate, period):
-    return {"plate": plate, **period_item(period), "later": []}
+    return {"plate": plate, **entry_item(period), "later": []}
 
 
 def warning(file, code):

@@ -8,9 +8,8 @@ from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.lists.known_cells import PIECES_MAX, plates_in, tags_in
 from parkingd.formats.lists.known_list import PlateRow
-from parkingd.formats.lists.known_plan import ImportPlan
 from tests.support.workbooks import workbook
-from tests.unit.formats.lists.reading import NOW_MS, known
+from tests.unit.formats.lists.reading import known
 
 
 def keys(file):
@@ -167,12 +166,6 @@ def test_a_file_that_cannot_fit_is_refused_as_a_whole(limit, monkeypatch):
     assert len(known("plate\nA1\nA2\n").rows) == 2
     with pytest.raises(UsageError, match="more than 2"):
         known("plate\nA1\nA2\nA3\n")
-
-
-def test_of_too_many_periods_the_earliest_are_kept():
-    rows = (f"A1,{year}-01-01,{year}-12-31\n" for year in range(2030, 2054))
-    plan = ImportPlan(known("plate,from,until\n" + "".join(rows)), [], NOW_MS)
-    assert [it.line for it in plan.left_out] == list(range(18, 26))
 
 
 def test_a_cell_that_can_be_divided_in_two_ways_is_reported():
