@@ -207,6 +207,23 @@ def test_permits_work_over_http_and_in_python_and_a_lane_learns_no_plate(gary: D
         lot.set("near-match", "off")
 
 
+def test_blocks_are_lifted_over_http_and_in_python(gary: Daemon) -> None:
+    api, later = Api(gary), datetime(2090, 1, 1, tzinfo=UTC)
+    with parkingd.connect(control=f"ipc://{gary.control}") as lot:
+        lot.list_plate("UB1", group="staff")
+        lot.list_plate("UB1", group="guests")
+        lot.list_plate("UB1", deny=True, valid_from=later)
+        outlook = lot.known_plates(plate="ub-1").outlook
+        assert (outlook.state, outlook.until, outlook.next_state) == ("valid", later, "blocked")
+        lot.list_plate("UB1", deny=True)
+        block, *others = lot.unblock_plate("UB1", period=later).entries
+        assert (block.access, block.decides, len(others)) == ("deny", True, 2)
+        assert len(checked(api, "list_unblock", {"plate": "UB1"})["entries"]) == 2
+        assert checked(api, "list_unblock", {"plate": "UB1"})["code"] == "not_listed"
+        assert checked(api, "list?plate=UB1")["outlook"]["until"] is None
+        assert [it.group for it in lot.unlist_plate("UB1", group="guests").entries] == ["staff"]
+
+
 @pytest.mark.slow
 def test_the_response_of_every_path_fits_the_openapi_document(
     cluster: Cluster, relay: StandInRelay
@@ -228,7 +245,10 @@ def test_the_response_of_every_path_fits_the_openapi_document(
         "exit": {"plate": "ZQX77"},
         "import_rows": {"rows": [{"plate": "ZQX6", "gate": n, "time": LONG_AGO} for n in (1, 9)]},
         "list_rows": {"rows": [{"plate": "ZQX6", "until": "2099-01-01T00:00:00Z"}]},
+        "list_add": {"plate": "ZQX3", "access": "deny"},
+        "list_unblock": {"plate": "ZQX3"},
         "list_move": {"old": "ZQX6"},
+        "list_remove": {"plate": "ZQX8"},
         "list_preview": {"file": b64encode(b"plate\nZQX6\n").decode()},
         "correct_to_exit": {"plate": "ZQX8"},
         "back_out": {"plate": "ZQX55"},

@@ -58,6 +58,7 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     SetThreshold,
     Track,
+    UnblockPlate,
     UnlistExpired,
     UnlistPlate,
     Version,
@@ -259,6 +260,7 @@ class FakeNode:
                 | Remove()
                 | ListPlate()
                 | UnlistPlate()
+                | UnblockPlate()
                 | SetGroupSpaces()
                 | SetLimit()
                 | SetInside()

@@ -2,6 +2,7 @@
 
 from random import Random
 
+from parkingd.core.cars.tickets import KNOWN_FIELDS
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.gates import FencingToken
@@ -54,6 +55,7 @@ from parkingd.protocol.api.commands import (
     SetThreshold,
     SetTimetable,
     Track,
+    UnblockPlate,
     UnlistExpired,
     UnlistPlate,
     WaitFor,
@@ -189,15 +191,16 @@ GOOD: list[tuple[str, dict[object, object], object]] = [
     ("correct_to_exit", {"plate": "A", "request": ID}, CorrectToExit("A", ID)),
     ("list", {}, ReadList("")),
     ("list", {"group": " Level  2 "}, ReadList("Level 2")),
-    ("list_add", {"plate": "ka 314"}, ListPlate(ListRow(1, "ka 314"))),
+    ("list_add", {"plate": "ka 314"}, ListPlate(ListRow(1, "ka 314", keeps=KNOWN_FIELDS))),
     (
         "list_add",
         {"plate": "A", "access": "deny", "until_ms": 9, "group": "season", "reason": " why "},
-        ListPlate(ListRow(1, "A", True, 9, "season", "why")),
+        ListPlate(ListRow(1, "A", True, 9, "season", "why", keeps=KNOWN_FIELDS[4:])),
     ),
     ("list_remove_expired", {"group": "guests", "until_ms": 5}, UnlistExpired("guests", 5)),
     ("list_move", {"old": "ka 314", "new": "m 1"}, MoveTicket("ka 314", "m 1")),
     ("list_remove", {"plate": "ka 314"}, UnlistPlate("ka 314")),
+    ("list_unblock", {"plate": "ka 314", "period_ms": 5}, UnblockPlate("ka 314", 5)),
     (
         "list_rows",
         {"rows": [[7, "A", True, None, "season", ""], [8, "", False, 9, "", "why"]]},

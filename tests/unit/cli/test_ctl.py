@@ -21,6 +21,7 @@ import zmq
 from parkingd.cli.ctl import main
 from parkingd.cli.text.times import local_time
 from parkingd.client.control import target
+from parkingd.core.cars.tickets import KNOWN_FIELDS
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.commands import (
     AskToEnter,
@@ -824,8 +825,9 @@ def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServe
     assert ctl("list", "remove", "ABC 123").status == 0
     assert ctl("set", "spaces", "80", "--group", "season", "--if-current", "60").status == 0
     added, plain, removed, spaces = server.node.seen
-    assert added == ListPlate(ListRow(1, "ABC 123", True, NOON_MS, "season", "why"))
-    assert plain == ListPlate(ListRow(1, "ABC 123\N{MODIFIER LETTER TRIANGULAR COLON}D"))
+    assert added.row.ticket == ListRow(1, "", True, NOON_MS, "season", "why").ticket
+    regional = "ABC 123\N{MODIFIER LETTER TRIANGULAR COLON}D"
+    assert plain == ListPlate(ListRow(1, regional, keeps=KNOWN_FIELDS))
     assert removed == UnlistPlate("ABC 123")
     assert isinstance(spaces, SetGroupSpaces)
     assert (spaces.group, spaces.spaces, spaces.current) == ("season", 80, 60)
@@ -834,11 +836,11 @@ def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServe
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        ("list ABC123", "unknown action 'ABC123': list takes add, move, remove, import, export"),
+        ("list A1", "unknown action 'A1': list takes add, move, remove, unblock, import, export"),
         ("list add", "PLATE is missing"),
         ("list import", "FILE is missing"),
         ("list --deny", "list takes no --deny"),
-        ("list remove ABC123 --group season", "list remove takes no --group"),
+        ("list unblock ABC123 --group season", "list unblock takes no --group"),
         ("list add ABC123 --dry-run", "list add takes no --dry-run"),
         ("list add ABC123 --until soon", "--until: 'soon' is not a valid time"),
         ("set gates 4 --group season", "gates takes no --group"),
@@ -900,16 +902,6 @@ def test_a_refused_list_shows_the_table_below_its_questions(ctl: Ctl, tmp_path: 
     run = ctl("list", "import", str(file))
     assert run.status == 2
     assert run.err.index("--column plate=Car") < run.err.index("On hold, not used: no, yes")
-
-
-@pytest.mark.usefixtures("server")
-def test_a_file_does_not_lift_a_denial_silently(ctl: Ctl, tmp_path: Path) -> None:
-    file = tmp_path / "season.csv"
-    file.write_text("DEF 456\nGHI789\nghi-789\n")
-    run = ctl("list", "import", str(file), "--json")
-    assert (run.status, run.json["accepted"]) == (1, 1)
-    assert run.json["failed"][0]["reason"].startswith("DEF456 stays denied")
-    assert run.json["skipped_rows"] == [{"reason": "GHI789 is also in line 3", "lines": [2]}]
 
 
 @pytest.mark.slow

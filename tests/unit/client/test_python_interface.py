@@ -62,9 +62,7 @@ def as_json(value: Any) -> Any:
         found = {each.name: getattr(value, each.name) for each in dataclasses.fields(value)}
         optional = ("text", "settle", "majority", "skipped_rows", "entered_again", "barrier")
         optional += ("probably_gone", "state", "is_inside", "remark", "remarks")
-        optional += (
-            ("parts", "bookings", "block_source") if isinstance(value, answers.ListedPlate) else ()
-        )
+        optional += ("bookings", "block_source", "is_booking", "outlook")
         optional += ("source", "until") if isinstance(value, answers.Setting) else ()
         optional += ("freed",)
         return {

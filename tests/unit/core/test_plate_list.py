@@ -48,7 +48,7 @@ def test_a_change_under_the_erased_key_removes_the_entry_before_the_erasure_arri
     a, b = sites(2)
     b.take(entry := allow(a, "KA1"))
     b.take(a.mint(Listing(erased_key("KA1"), ACCESS_NONE, (dot(entry),))))
-    assert b.state.plate_list.of("KA1") == ()
+    assert b.state.plate_list.of_text("KA1") == ()
 
 
 def test_an_erasure_that_arrives_late_keeps_the_entries_written_after_it():
@@ -57,7 +57,7 @@ def test_an_erasure_that_arrives_late_keeps_the_entries_written_after_it():
     erasure = erase(a, "KA1")
     allow(b, "KA1", "new")
     b.take(erasure)
-    assert [it.group for it in b.state.plate_list.of("KA1")] == ["new"]
+    assert [it.group for it in b.state.plate_list.of_text("KA1")] == ["new"]
 
 
 def test_an_entry_under_an_erased_key_is_not_taken_from_a_snapshot():

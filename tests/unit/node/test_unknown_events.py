@@ -211,6 +211,6 @@ def test_a_ticket_keeps_unknown_terms_through_edits_a_move_a_restart_and_a_snaps
     c.start(knows=["b"])
     stage.pass_ms(8_000)
     for box in (a, b, c):
-        periods = box.node.state.plate_list.of("KA2")
+        periods = box.node.state.plate_list.of_text("KA2")
         assert [it.terms.unknown for it in periods] == [terms.unknown] * 2
     assert [it["group"] for it in desk.http("list")["items"][0]["later"]] == ["guests"]

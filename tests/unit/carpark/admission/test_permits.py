@@ -10,13 +10,13 @@ from parkingd.protocol.api.commands import (
     Command,
     ForgetPlate,
     ListPlate,
-    ListPlates,
     ReadLot,
     RecordExit,
     SetGroupSpaces,
     SetMode,
     SetRule,
     Track,
+    UnblockPlate,
     UnlistPlate,
 )
 from parkingd.protocol.api.list_arguments import ListRow
@@ -27,7 +27,6 @@ from parkingd.protocol.api.outcomes import (
     ErrorCode,
     Exit,
     Failure,
-    ImportResult,
     Lot,
 )
 from parkingd.protocol.wire.messages import Passage
@@ -72,6 +71,7 @@ def test_a_look_alike_does_not_inherit_the_entry_of_a_plate_that_was_just_denied
     (a,) = lot_with("a", admit="known", reread=10)
     put(a, "AB1230", is_denied=True)
     assert enter(a, "AB1230").reason == "plate_denied"
+    a.ask(UnblockPlate("AB1230"), Change)
     put(a, "AB1230")
     assert enter(a, "AB123O").reason == "unknown_plate"
 
@@ -402,21 +402,8 @@ def test_a_repair_restores_the_terms_that_version_0_2_0_has_dropped(permit: str)
     a, b = lot_with("a", "b")
     put(a, "KA314", Terms(permit=permit))
     a.stage.pass_ms(1_000)
-    (entry,) = b.node.state.plate_list.counting(0)
+    (entry,) = b.node.state.plate_list.of_text("KA314")
     b.node.state.plate_list.add(entry._replace(reason="", terms=NO_TERMS))
     a.stage.pass_ms(40_000)
-    entries = [it for box in (a, b) for it in box.node.state.plate_list.counting(0)]
+    entries = [it for box in (a, b) for it in box.node.state.plate_list.of_text("KA314")]
     assert [it.terms.permit for it in entries] == [permit] * 2
-
-
-def test_a_lifted_denial_and_a_plate_with_two_entries_are_named() -> None:
-    (box,) = lot_with("a")
-    for plate in ("KA1", "KB2"):
-        put(box, plate, is_denied=True)
-    assert put(box, "KA1").warnings == ("the request lifts the denial of KA1",)
-    rows = [("KB2", False), ("KC3", False), ("KC-3", True), ("KD4", True), ("KD4", True)]
-    command = ListPlates(tuple(ListRow(line, *row) for line, row in enumerate(rows, 1)))
-    assert box.ask(command, ImportResult).warnings == (
-        "the request lifts the denial of KB2",
-        "the last row is used for plates that come twice with different facts: KC3",
-    )

@@ -173,7 +173,7 @@ def test_listing_a_plate_warns_if_an_erasure_by_a_fast_clock_still_covers_it(ske
     rows = (ListRow(1, "KA314", is_denied=True, group="x"), ListRow(2, "KB1"))
     many = a.ask(ListPlates(rows), ImportResult)
     stage.pass_ms(2_000)
-    is_kept = bool(a.node.state.plate_list.of("KA314"))
+    is_kept = bool(a.node.state.plate_list.of_text("KA314"))
     assert is_kept == (not skew_ms)
     assert one.warnings == many.warnings == (() if is_kept else (STILL_ERASED + "KA314",))
 

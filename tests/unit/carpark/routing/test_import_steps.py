@@ -146,4 +146,4 @@ def test_a_full_list_keeps_a_ticket_that_was_renewed_between_two_parts(monkeypat
     box.ask(ListPlate(ListRow(1, renewed)), Change)
     box.stage.pass_ms(100)
     assert box.answer(handle).accepted == ROWS - 1
-    assert box.node.state.plate_list.of(renewed)
+    assert box.node.state.plate_list.of_text(renewed)

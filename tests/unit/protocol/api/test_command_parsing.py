@@ -79,6 +79,8 @@ BAD: list[tuple[str, dict[object, object]]] = [
     ("list_add", {"plate": "A", "until_ms": 2**48}),
     ("list_add", {"plate": "A", "reason": "r" * 201}),
     ("list_remove", {}),
+    ("list_rows", {"rows": [[1, "A", True, None, "", "", None, *[""] * 5, [], "nobody"]]}),
+    ("list_rows", {"rows": [[1, "A", True, None, "", "", None, *[""] * 5, [], "", "swap"]]}),
     ("list_rows", {"rows": [[1, "A", True, None, "season"]]}),
     ("list_rows", {"rows": [[1, "A", 1, None, "season", ""]]}),
     ("list_rows", {"rows": [[1, "A", True, None, "season", "r" * 201]]}),

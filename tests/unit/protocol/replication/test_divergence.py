@@ -28,7 +28,7 @@ def lot_with_holders(names):
 def drop_holder(box, plate):
     """Leave the entry as version 0.3.0 has stored it."""
     plates = box.node.state.plate_list
-    plates.add(without_holder(*plates.of(plate)))
+    plates.add(without_holder(*plates.of_text(plate)))
 
 
 def holders(box):

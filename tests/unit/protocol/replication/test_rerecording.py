@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.core.events.kinds import MATCHED_EXACT, MATCHED_NONE, Enter
+from parkingd.core.events.kinds import ACCESS_ALLOWED, MATCHED_EXACT, MATCHED_NONE, Enter, Listing
 from parkingd.core.events.records import (
     NO_EXTRA,
     Record,
@@ -176,13 +176,21 @@ def test_a_recovered_correction_outranks_the_misread_entry_that_arrives_later(
 
 
 @pytest.mark.parametrize("change", ["later", "with its terms"])
-def test_a_recovered_list_entry_deletes_the_entry_that_it_replaces(box: Box, change: str) -> None:
+def test_a_recovered_timeline_entry_deletes_the_one_that_it_replaces(box: Box, change: str) -> None:
     """Version 0.2.0 stores an entry without its terms."""
-    box.ask(ListPlate(ListRow(1, "KA1")), Change)
-    (own,) = box.node.state.plate_list.of("KA1")
+    box.node._shared.replica.mint(Listing("KA1", ACCESS_ALLOWED), box.now.wall_ms)
+    (own,) = box.node.state.plate_list.of_text("KA1")
     other = own._replace(origin=OTHER_REPLICA, reason="recovered")
     if change == "later":
         recover(box, other._replace(time=own.time + 1))
     else:
         recover(box, other._replace(terms=Terms(from_ms=box.now.wall_ms + 60_000)))
     assert [it.reason for it in box.node.state.plate_list.entries.values()] == ["recovered"]
+
+
+@pytest.mark.parametrize(("reason", "count"), [("", 1), ("recovered", 2)])
+def test_a_recovered_ticket_replaces_only_an_equal_one(box: Box, reason: str, count: int) -> None:
+    box.ask(ListPlate(ListRow(1, "KA1")), Change)
+    (own,) = box.node.state.plate_list.of_text("KA1")
+    recover(box, own._replace(origin=OTHER_REPLICA, time=own.time + 1, reason=reason))
+    assert len(box.node.state.plate_list.entries) == count

@@ -22,7 +22,7 @@ TABLE = {
         journal events past report members discover digest replicas wait office search doctor""",
     "attendant operator": """
         correct correct_to_exit remove set_inside set_mode pulse_gate list_add list_rows
-        list_remove list_remove_expired list_move list_preview let_in dismiss""",
+        list_remove list_unblock list_remove_expired list_move list_preview let_in dismiss""",
     "operator": """
         import_rows remove_all forget_plate set_spaces set_group_spaces set_gates set_almost_full
         set_limit

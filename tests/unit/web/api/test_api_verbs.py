@@ -53,7 +53,6 @@ def test_the_control_socket_accepts_the_boundary_values_of_the_schema(verb: str,
     for more in ({}, *({each.name: sample(each.schema, end)} for each in known)):
         given = needed | more | ({"passage": "7"} if "revision" in more else {})
         given |= {"blocked": True} if "only_plates" in more else {}
-        given |= {"until": "2026-08-01T12:00:00Z"} if "keep_rest" in more else {}
         if "only_group" in more:
             given["valid_from" if verb == "list_add" else "period"] = "2026-08-01T12:00:00Z"
         given |= {"days": "sat"} if verb == "set_timetable" else {}
