@@ -96,34 +96,36 @@ def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) 
     """The entries without those that the rows drop, and with those that they add. Raises
     ValueError if an entry to replace is gone: the added one would stand beside its successor."""
     dropped = {_shown(it.ticket) for it in rows if it.change == DROP}
-    added = [it.ticket for it in rows if it.change == ADD]
+    added = [it for it in rows if it.change == ADD]
     listed = {_shown(it) for it in entries}
-    is_repeated = all(_shown(it) in listed for it in added)
+    is_repeated = all(_shown(it.ticket) in listed for it in added)
     if not is_repeated and any(it.end > now_ms for it in dropped - listed):
         raise ValueError(ENTRY_CHANGED)
     old = [it for it in entries if _shown(it) in dropped]
     kept = [it for it in entries if _shown(it) not in dropped]
     present = {_shown(it) for it in kept}
-    new = [it for it in added if _shown(it) not in present]
+    new = [it for it in added if _shown(it.ticket) not in present]
     starts = {it.start for it in old}
-    new.sort(key=lambda it: it.start not in starts)
+    new.sort(key=lambda it: it.ticket.start not in starts)
     return kept + [_successor(it, old) for it in new]
 
 
-def _successor(new: Ticket, dropped: list[Ticket]) -> Ticket:
+def _successor(row: ListRow, dropped: list[Ticket]) -> Ticket:
     """The added entry, with what no row can express from the entry that it replaces: the booking,
     and the terms of a later version. That entry is taken out of ``dropped``."""
+    new = row.ticket
     if new.is_denied:
         new = new._replace(block_source=new.block_source or PERSON)
 
-    def distance(old: Ticket) -> tuple[bool, int]:
-        return not is_same_group(old.group, new.group), abs(old.start - new.start)
+    def distance(old: Ticket) -> tuple[bool, bool, int]:
+        is_other_kind = (old.booked is not None) != row.is_booking
+        return is_other_kind, not is_same_group(old.group, new.group), abs(old.start - new.start)
 
     old = min((it for it in dropped if it.is_denied == new.is_denied), key=distance, default=None)
     if old is None:
         return ticket_changes.checked(new)
     dropped.remove(old)
-    return ticket_changes.merged(old, Row(new))
+    return ticket_changes.merged(old if row.is_booking else old._replace(booking=None), Row(new))
 
 
 def _shown(entry: Ticket) -> Ticket:

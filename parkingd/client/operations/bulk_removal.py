@@ -39,5 +39,6 @@ def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> 
             hint = f"{len(closed)} cars were removed; run the command again to remove the rest"
             return answer._replace(hint=hint)
     what = "1 car was removed" if len(closed) == 1 else f"{len(closed)} cars were removed"
-    body = {"closed": closed, "created": [], "settings": [], "warnings": [], "what": what}
+    body = {"closed": closed, "created": [], "warnings": [], "what": what}
+    body |= {"settings": [], "entries": []}
     return envelope("Change", found["node"], wall_ms(), body)

@@ -154,14 +154,17 @@ def imported(
     last_end_ms = max((it.ticket.end for it in rows if not it.ticket.is_denied), default=0)
     for row in sorted(changing, key=lambda it: it.ticket.end <= now_ms):
         pool = _pool(entries, row, now_ms)
+        # The file may also list the holder's earlier tickets, which must not end the present one.
+        is_history = row.ticket.end <= now_ms and row.ticket.end < last_end_ms
         named = _named_by_file([it for it in pool if it in free], row, now_ms)
-        if row.ticket.end <= now_ms and row.ticket.end < last_end_ms:
-            # The file also lists the holder's earlier tickets, which must not end the present one.
+        if is_history:
             named = [it for it in named if it.from_ms and it.from_ms == row.ticket.from_ms]
         if not named:
             written.append(_new_entry(entries, pool, _with_kept_dates(row, pool), now_ms))
             continue
-        if len(changing) > 1:  # The other rows may mean the other tickets.
+        if (
+            len(changing) > 1 and row.ticket.end > now_ms
+        ):  # The other rows may mean the other tickets.
             named = named[:1]
         if any(_is_taken_over(it, row, now_ms) for it in named):
             raise ValueError(OTHER_GROUP)
@@ -230,9 +233,13 @@ def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket
     named = [it for it in pool if _names(row, it, now_ms)]
     if not row.gives("from_ms"):
         return named
-    if not named and new.group and new.start <= now_ms:
-        named = [it for it in pool if it.start <= now_ms and is_same_group(it.group, new.group)]
-    return sorted(named, key=attrgetter("start"))[:1]
+    has_begun = bool(new.group) and new.start <= now_ms
+    alike = [
+        it for it in pool if has_begun and it.start <= now_ms and is_same_group(it.group, new.group)
+    ]
+    if new.end <= now_ms:  # No entry will remember this row, so each import would end one more.
+        return [*named, *(it for it in alike if it not in named)]
+    return sorted(named or alike, key=attrgetter("start"))[:1]
 
 
 def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Edit:

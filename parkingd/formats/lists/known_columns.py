@@ -50,6 +50,8 @@ class Layout:
         words = {column.name: set(column.words) for column in columns}
         self.is_export = words.keys() >= _EXPORTED and words["access"] <= {"allow", "deny"}
         """Whether ``list export`` wrote the table, so that no cell needs a guess."""
+        self.is_whole_export = self.is_export and words.keys() >= {*LIST_COLUMNS}
+        """Whether it has every column of an export. Other programs write the first few too."""
         self.fields = dict(self.chosen)
         """The field, or `IGNORE`, of each column that has one."""
         self._take_cars(is_table)
