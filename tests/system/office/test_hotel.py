@@ -91,7 +91,7 @@ def test_three_mornings(tmp_path: Path) -> None:
         staying = [(it, -1, 3, "Confirmed") for it in (STAYS, UNPAID)]
         staying.append((NEXT_DAY, 0, 3, "Confirmed"))
         choose_bookings(desk, file, *staying, (CANCELS, -1, 3, "Cancelled"))
-        desk.sees(f"{UNPAID} stays blocked")
+        desk.sees(f"A block denies these plates during their tickets: {UNPAID}")
         assert desk.evaluate("document.querySelector('[name=dates]').value") == "day-first"
         check(desk, "hotel-remembered")
         confirm(desk)
@@ -104,12 +104,13 @@ def test_three_mornings(tmp_path: Path) -> None:
         confirm(desk)
         assert admitted(lot) == {NEXT_DAY, RETURNS}
         guests = lot.last.read("list", "--group", "guests")["items"]
-        assert [(it["holder"], it["permit"]) for it in guests] == [
-            ("Party 3", "B3"),
-            ("Party 5", "B5"),
+        assert [(it["access"], it["holder"], it["permit"]) for it in guests] == [
+            ("allow", "Party 3", "B3"),
+            ("deny", "Party 4", ""),
+            ("allow", "Party 5", "B5"),
         ]
 
-        assert [len(it.get("parts") or [it]) for it in guests] == [1, 1]  # No old booking is left.
+        assert [len(it["later"]) for it in guests] == [0, 1, 0]  # No old stay is left.
 
         stored = desk.evaluate("Object.values(localStorage).join()")
         assert [it for it in ("Confirmed", "Party", "QH", "Guest") if it in stored] == ["Confirmed"]

@@ -71,7 +71,8 @@ def test_a_denial_keeps_its_cause_when_the_list_changes(site: Site) -> None:
 
 def test_a_denial_by_an_older_version_gets_no_cause_from_the_list(site: Site) -> None:
     site.sign_in("attendant")
-    listed = {"plate": "AB12", "access": "allow", "state": "expired", "until": "2020-01-01T00:00Z"}
+    ticket = {"plate": "AB12", "access": "allow", "until": "2020-01-01T00:00Z"}
+    listed = ticket | {"state": "expired", "later": []}
     for facts in ({}, {"listed": listed}, {"alike": []}, {"alike": [listed]}):
         event = {"type": "denied", "plate": "AB12", "reason": "unknown_plate"} | facts
         script = f"import('./static/text/events.js').then((it) => it.passage({json.dumps(event)}))"

@@ -88,9 +88,11 @@ def test_a_file_with_names_is_renewed_and_replaced(
     desk.click("Import")
     desk.sees("Imported: 3.")
 
-    file.write_text(f"plate,from,until,days\nQYAK110,{NEXT},{END},tue-thu\nQYAK120,,{SOON},")
+    rows = [f"QYAK110,,{SOON},", f"QYAK110,{NEXT},{END},tue-thu", f"QYAK120,,{SOON},"]
+    file.write_text("\n".join(("plate,from,until,days", *rows)))
     preview(desk, file, "season", replace=True)
     desk.sees("Removed: 1")
+    desk.sees("New: Bäckerei 11 · season · from")
     check(desk, "replace")
     lot.daemons[0].read("list", "add", "QYAK110", "--merge", "--permit", "P17")
     desk.click("Replace the group")
@@ -100,7 +102,7 @@ def test_a_file_with_names_is_renewed_and_replaced(
     renewed, _ = listed(lot, "season").values()
     facts = [(it["holder"], it["reason"], it["permit"]) for it in (renewed, *renewed["later"])]
     assert facts == [("Bäckerei 11", "Platz 11", "P17")] * 2
-    desk.sees("Then: season")
+    desk.sees("Also: season")
     check(desk, "list")
 
     desk.do("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
@@ -112,56 +114,6 @@ def test_a_file_with_names_is_renewed_and_replaced(
     desk.fill("input.filter", "bäckerei")
     desk.sees("Bäckerei 12")
     assert "Bäckerei 11" not in desk.text()
-
-
-def test_the_form_changes_only_what_was_edited(lot: AttendedLot, desk: Desk) -> None:
-    add = ("list", "add", "QF1", "--group", "staff", "--holder", "Example Ltd", "--until")
-    lot.daemons[0].read(*add, "2090-06-30")
-    desk.go_to("plates")
-    desk.click("Change: QF1")
-    lot.daemons[0].read(*add, "2090-12-31")
-    desk.fill("[name=reason]", "bay 12")
-    desk.click("Save")
-    desk.sees("bay 12", "table")
-    desk.sees("Dec 31, 2090", "table")
-
-    desk.click("Change: QF1")
-    desk.click("Add a later period")
-    check(desk, "renewal")
-    desk.fill("[name=hours]", "8-18")
-    set_date(desk, "until", "2091-12-31")
-    desk.click("Save")
-    desk.sees("Then: staff, from Jan 1, 2091, until Dec 31, 2091, 08:00-18:00")
-    desk.click("Change: QF1")
-    check(desk, "form")
-    desk.click("Change")
-    desk.click("Block this plate")
-    desk.sees("The block applies only to the dates")
-    desk.click("Save")
-    desk.sees("Then: blocked")
-    for label in ("Change: QF1", "Change", "Remove this period", "Remove"):
-        desk.click(label)
-    desk.sees("Now in effect: staff, until Dec 31, 2090.")
-    until(lambda: "Then: blocked" not in desk.text(), "the list is loaded again")
-    for label in ("Change: QF1", "Block this plate", "Save"):
-        desk.click(label)
-    desk.sees("Now in effect: blocked, no end.")
-    assert "shorter time" not in desk.text()
-    desk.sees("blocked", "table")
-    desk.click("Change: QF1")
-    desk.click("Block this plate")
-    desk.sees("a ticket that never ends")
-    desk.click("Cancel")
-
-    desk.click("Add a plate")
-    desk.type("plate", "qf-1")
-    desk.click("Save")
-    desk.sees("QF1 is already listed")
-    check(desk, "exists")
-    assert listed(lot, "staff")["QF1"]["access"] == "deny"
-    desk.click("Lift the block")
-    desk.sees("No longer blocked")
-    assert listed(lot, "staff")["QF1"]["holder"] == "Example Ltd"
 
 
 def test_cancel_stops_an_import(lot: AttendedLot, desk: Desk, tmp_path: Path) -> None:
@@ -189,6 +141,7 @@ def test_the_monthly_jobs(lot: AttendedLot, size: tuple[int, int]) -> None:
         lot.sign_in(desk, group, "operator")
         desk.go_to("plates")
         desk.click(f"Change: {old}")
+        desk.click(f"Change: {group}, until")
         desk.fill("[name=reason]", "bay 12")
         desk.click("Save")
         desk.sees("saved")
@@ -199,16 +152,20 @@ def test_the_monthly_jobs(lot: AttendedLot, size: tuple[int, int]) -> None:
         desk.click("Save")
         desk.sees(new, "table")
         (moved,) = listed(lot, group).values()
-        assert [it["reason"] for it in (moved, *moved["later"])] == ["bay 12"] * 2
+        assert [it["reason"] for it in (moved, *moved["later"])] == ["bay 12", ""]
 
+        for label in (f"Change: {new}", f"Remove: {group}, from", "Remove"):
+            desk.click(label)
+        desk.sees("from Jan 1, 2091, 00:00 it counts as a visitor.", ".notices")
         desk.click(f"Change: {new}")
+        desk.click(f"Change: {group}, until")
         set_date(desk, "until", "2089-01-03")
         desk.fill("[name=reason]", "moves out")
-        desk.sees("Also remove the later periods")
         assert desk.flaws("shorten") == []
         desk.click("Save")
         desk.sees("shorter time")
-        assert listed(lot, group)[new]["later"] == []
+        ended = listed(lot, group)[new]
+        assert (ended["until"][:4], ended["reason"], ended["later"]) == ("2089", "moves out", [])
 
         for gate in (1, 2):
             lot.arrive(new, gate)
@@ -285,45 +242,6 @@ def admits(lot: AttendedLot, plate: str) -> bool:
     return is_admitted
 
 
-def test_an_extra_period_leaves_the_rest_of_the_ticket(lot: AttendedLot, desk: Desk) -> None:
-    add = ("list", "add", "QX31", "--group", "firm", "--until", "2090-12-31", "--days", "mon-fri")
-    lot.daemons[0].read(*add)
-    desk.go_to("plates")
-    desk.click("Change: QX31")
-    desk.click("Add a later period")
-    for name in ("valid_from", "until"):
-        set_date(desk, name, "2090-01-07")
-    desk.fill("[name=days]", "sat")
-    desk.click("Save")
-    desk.sees("until Jan 6, 2090, Mon", "table")
-    desk.sees("Then: firm, from Jan 8, 2090, until Dec 31, 2090, Mon", "table")
-    check(desk, "extra-day")
-
-    desk.click("Change: QX31")
-    desk.click("Change")
-    for name in ("valid_from", "until"):
-        set_date(desk, name, "2090-01-14")
-    desk.sees("the days that become free")
-    desk.click("Save")
-    desk.sees("Now in effect: firm, until Jan 13, 2090, Mon")
-    desk.sees("until Jan 13, 2090, Mon", "table")
-    desk.sees("Then: firm, from Jan 15, 2090, until Dec 31, 2090, Mon", "table")
-    for label in ("Change: QX31", "Change", "Remove this period", "Remove"):
-        desk.click(label)
-    desk.sees("Now in effect: firm, until Dec 31, 2090, Mon")
-
-    desk.click("Add a plate")
-    desk.type("plate", "qx-31")
-    desk.fill("[name=group]", "visitors")
-    set_date(desk, "until", SOON)
-    desk.click("Save")
-    desk.sees("The rest of this entry stays")
-    desk.click("Change")
-    desk.sees("Now in effect: visitors")
-    visit = listed(lot, "firm")["QX31"]
-    assert [it["days"] for it in (visit, *visit["later"])] == ["", "mon-fri"]
-
-
 def test_a_resident_departs_with_all_plates_and_tags(lot: AttendedLot, desk: Desk) -> None:
     node, (car, second, tag) = lot.daemons[0], ("QD41", "QD42", "RFID10045874")
     for plate, holder in ((car, "Flat 4"), (second, "flat  4"), (tag, "Flat 4"), ("QD5", "Flat 5")):
@@ -331,6 +249,7 @@ def test_a_resident_departs_with_all_plates_and_tags(lot: AttendedLot, desk: Des
     node.read("list", "add", tag, "--merge", "--from", "2090-01-01", "--until", "2090-12-31")
     desk.go_to("plates")
     desk.click(f"Change: {car}")
+    desk.click("Change: flats")
     set_date(desk, "until", SOON)
     desk.sees(f"The holder can also enter with {second}, {tag}.")
     desk.click("End these too")
@@ -339,10 +258,10 @@ def test_a_resident_departs_with_all_plates_and_tags(lot: AttendedLot, desk: Des
     desk.sees(f"The same was done for {second}, {tag}.")
     assert "can still enter" not in desk.text()
     ends = {plate: it["ticket_ends"] for plate, it in listed(lot, "flats").items()}
-    until(lambda: "Then: flats" not in desk.text(), "the list is loaded again")
+    until(lambda: "Also: flats" not in desk.text(), "the list is loaded again")
     assert ends[car] == ends[second] == ends[tag] < ends["QD5"]
 
-    for label in (f"Change: {car}", "Block this plate", "Block these too", second):
+    for label in (f"Change: {car}", "Block", "Block these too", second):
         desk.click(label)
     check_filled(desk, "block-these-too")
     desk.click("Save")

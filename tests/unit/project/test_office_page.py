@@ -12,6 +12,7 @@ from parkingd.formats.cameras.formats import FORMATS
 from parkingd.formats.lists.workbook import SHEET_WARNINGS
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
+from parkingd.protocol.wire.previous_release import UPGRADE_FIRST
 from parkingd.protocol.wire.sentence_codes import JUST_READ
 from tests import ROOT
 
@@ -63,7 +64,7 @@ def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:
 
 def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> None:
     sent = [*coded_sentences(), *((f"device_{code}", set()) for code in BARRIER_FAULTS)]
-    sent += [(JUST_READ, {"plate"})]
+    sent += [(JUST_READ, {"plate"}), (UPGRADE_FIRST, {"names"})]
     sent += [(code, placeholders(text)) for code, text in SHEET_WARNINGS.items()]
     texts = {
         key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")

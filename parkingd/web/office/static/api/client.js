@@ -12,7 +12,7 @@ const GROUP_REPORT_MS = 120_000;
 const TRANSIENT = ["no_answer", "not_ready", "draining", "timed_out", "overloaded", "no_majority"];
 
 /** These verbs take no key, because a repeat changes nothing. */
-const WITHOUT_KEY = ["list_add", "list_remove", "list_remove_expired"];
+const WITHOUT_KEY = ["list_rows", "list_remove", "list_remove_expired"];
 
 /** An `Error` document of the API, or the code `no_answer`. */
 export class RequestError extends Error {

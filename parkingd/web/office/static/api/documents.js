@@ -113,13 +113,15 @@
  * @typedef {{plate: string, text?: string | null, since: string, gate: number, dot: Dot,
  *   probably_gone?: boolean}} Stay
  * @typedef {{plate: string, time: string, gate: number, dot: Dot, alike: Stay[]}} UnmatchedExit
- * @typedef {{access: string, group: string, reason: string, until: string | null,
- *   valid_from: string | null, days: string, hours: string, zone: string,
- *   permit: string, holder: string, block_source?: string}} Ticket
- * @typedef {Ticket & {plate: string, ticket_ends?: string | null,
- *   parts?: Ticket[],
- *   later: Ticket[], state?: string,
- *   is_inside?: boolean}} ListedPlate
+ * @typedef {{plate: string, access: "allow" | "deny", group: string, reason: string,
+ *   until: string | null, valid_from: string | null, days: string, hours: string, zone: string,
+ *   permit: string, holder: string, block_source?: string | undefined,
+ *   is_booking?: boolean | undefined}} Entry A ticket or a block.
+ * @typedef {Entry & {later: Omit<Entry, "plate">[], ticket_ends?: string | null, state?: string,
+ *   is_inside?: boolean}} ListedPlate The deciding entry. `later` has all others.
+ * @typedef {{state: string, until: string | null, next_state: string | null}} Outlook
+ * @typedef {List<ListedPlate> & {outlook?: Outlook}} PlateList
+ * @typedef {Entry & {change: "add" | "drop"}} ListRow
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
@@ -129,12 +131,11 @@
  *   has_statuses: boolean}} ListColumn
  * @typedef {{row_count: number, columns: {column: string, name: string, meaning: string,
  *   values: {value: string, count: number | null}[], omitted: number}[]}} ListTable
- * @typedef {List<Omit<ListedPlate, "later">> & {columns: Record<string, string>, unused: string[],
+ * @typedef {List<ListRow> & {columns: Record<string, string>, unused: string[],
  *   header: ListColumn[], table: ListTable | null, without_car: number,
- *   removals: {plate: string, period: string | null}[],
+ *   plates: number, blocked: number, last_removals: number,
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
- *   early_removals: number,
  *   left_out: FailedRow[], warnings: string[], question: Question | null}} ListPreview
  * @typedef {{accepted: number, skipped: number, failed: FailedRow[],
  *   warnings: string[]}} ImportResult
@@ -178,7 +179,7 @@
  * @property {List<Stay> & {plate: string}} where
  * @property {List<Stay>} vehicles
  * @property {List<UnmatchedExit>} unmatched
- * @property {List<ListedPlate>} list
+ * @property {PlateList} list
  * @property {Blob} list_export
  * @property {Report} report
  * @property {GroupReport} group_report

@@ -6,7 +6,7 @@ import { h } from "../app/dom.js";
 import { number } from "../text/format.js";
 import { groupsOf, useText } from "../text/groups.js";
 import { t } from "../text/translate.js";
-import { groupOptions } from "../views/period-fields.js";
+import { groupOptions } from "../views/entry-fields.js";
 import { button, field, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner, card, table } from "../widgets/panels.js";

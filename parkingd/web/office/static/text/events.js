@@ -1,6 +1,7 @@
 /** Events of the journal in plain words. */
 
 import { office, session } from "../api/queries.js";
+import { holderOf, isBlock } from "./entries.js";
 import { dayOrMoment, duration, moment, translatedDays } from "./format.js";
 import { holidaysChangeText } from "./holidays.js";
 import { translatedHours } from "./hours.js";
@@ -188,7 +189,7 @@ function currentList({ listed, alike = [] }) {
 
 /** @param {JournalEvent} event */
 function currentHolder({ listed }) {
-  return listed?.holder && t("event.holder", { holder: listed.holder });
+  return holderOf(listed) && t("event.holder", { holder: holderOf(listed) });
 }
 
 /**
@@ -197,14 +198,14 @@ function currentHolder({ listed }) {
  */
 export function entryText(entry) {
   const { state, until, valid_from: from, days, hours } = entry;
-  if (entry.access === "deny" && state !== "blocked") return entry.holder;
+  if (isBlock(entry) && state !== "blocked") return holderOf(entry);
   const values = {
     until: until ? dayOrMoment(until, -1) : "",
     from: from ? dayOrMoment(from, 0) : "",
     times: `${translatedDays(days)} ${hours}`.trim(),
   };
   const inside = entry.is_inside && t("entry.inside");
-  return joined(lookUp(`entry.${state}`, values), inside, entry.holder, entry.reason);
+  return joined(lookUp(`entry.${state}`, values), inside, holderOf(entry), entry.reason);
 }
 
 /**
@@ -238,11 +239,14 @@ export function changeText(event) {
   if (event.reason === SAME_HOLDER) return t("change.same_holder", values);
   if (event.moved_to) return t("change.moved", { ...values, to: event.moved_to });
   if (/^(gate-?)?name-?\d+$/.test(event.key ?? "")) return t("change.gate_name", values);
+  // With a reason, the plate has lost only some of its entries.
+  const part = event.type === "unlisted" && event.reason?.replace(" ", "_");
   const type = event.access === "deny" && event.type === "listed" ? "blocked" : event.type;
   return (
     timeChange(event) ??
     groupChange(event) ??
     tableChange(event) ??
+    lookUp(`change.unlisted.${part}`, values) ??
     lookUp(`change.${type}`, values) ??
     lookUp(`change.${event.verb}`, values)
   );

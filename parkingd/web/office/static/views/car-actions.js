@@ -5,9 +5,9 @@ import { office, session } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
+import { entriesText } from "../text/entries.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
 import { moment } from "../text/format.js";
-import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import {
   actionButton,
@@ -21,21 +21,22 @@ import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 import { carImage } from "./car-picture.js";
 import { isWaiting, letInButton, letInTyped } from "./gate-actions.js";
-import { otherEntries, othersBanner } from "./other-entries.js";
-import { openPlateDialog } from "./plate-form.js";
+import { otherPlates, othersBanner } from "./other-entries.js";
+import { openAddDialog, openPlateDialog } from "./plate-entries.js";
 
 /**
  * @typedef {object} Car
  * @property {string} plate
  * @property {import("../api/documents.js").Stay[]} stays
- * @property {import("../api/documents.js").ListedPlate | null} listed
+ * @property {import("../api/documents.js").Entry[]} entries
  * @property {import("../api/documents.js").JournalEvent | undefined} last Its last passage.
  * @property {import("../api/documents.js").UnmatchedExit[]} exits Exits that may be its own.
  */
 
 /** @param {Car} car */
 export function carActions(car) {
-  const { plate, stays, listed, last, exits } = car;
+  const { plate, stays, entries, last, exits } = car;
+  const isListed = entries.length > 0;
   const isInside = stays.length > 0;
   const deniedAt = isWaiting(last) ? last?.gate : undefined;
   const alike = isWaiting(last) ? (last?.alike ?? []) : [];
@@ -76,8 +77,8 @@ export function carActions(car) {
     !isUnread(plate) &&
       offer(
         "list",
-        button(t(listed ? "car.edit_listing" : "car.add_listing"), () =>
-          openPlateDialog(listed ?? { plate }),
+        button(t(isListed ? "car.edit_listing" : "car.add_listing"), () =>
+          isListed ? openPlateDialog(plate) : openAddDialog(plate),
         ),
       ),
     !isUnread(plate) &&
@@ -90,17 +91,19 @@ export function carActions(car) {
 }
 
 /** @param {Car} car */
-function openEraseDialog({ plate, stays, listed }) {
+function openEraseDialog({ plate, stays, entries }) {
   const title = t("car.erase.title", { plate });
   if (stays.length > 0) return openDialog({ title, body: () => h("p", {}, t("car.erase.inside")) });
-  const entry = listed && [listed.holder, periodsText(listed)].filter(Boolean).join(" · ");
+  const entry = [entries.find((it) => it.holder)?.holder, entriesText(entries)]
+    .filter(Boolean)
+    .join(" · ");
   openDialog({
     title,
     style: "danger",
     body: () => [
       h("p", { tabindex: -1, autofocus: true }, t("car.erase.hint")),
       entry && banner("warn", t("car.erase.entry", { entry })),
-      listed && othersBanner(otherEntries(listed)),
+      othersBanner(otherPlates(entries)),
       h("p.soft", {}, t("car.erase.rest")),
     ],
     confirm: t("car.erase.confirm"),

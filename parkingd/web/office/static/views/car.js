@@ -3,6 +3,7 @@
 import { office, query, refresh } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
+import { entriesOf, entriesText, holderOf, isBlock, outlookText } from "../text/entries.js";
 import {
   actor,
   changeText,
@@ -22,7 +23,6 @@ import {
   moment,
   secondsSince,
 } from "../text/format.js";
-import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { mayChange, plateLink, shownPlate, withPlateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
@@ -54,6 +54,7 @@ export function carView(text) {
   const typed = text.replaceAll("*", ""); // `where` would take it for a pattern.
   const past = query("past", { plate: typed }, JOURNAL_MS);
   const found = query("search", { text: typed }, JOURNAL_MS);
+  const list = query("list", { plate: typed });
   const unmatched = query("unmatched", {}, 30_000);
   const where = query("where", { plate: typed }, 2000);
   if (!where.value)
@@ -61,7 +62,10 @@ export function carView(text) {
   const { plate, items: stays } = where.value;
   const matches = found.value?.items ?? [];
   const own = matches.find((car) => car.plate === plate);
-  const listed = own?.listed ?? null;
+  const { items = [], outlook } = list.value ?? {};
+  const [listed] = items;
+  const entries = entriesOf(...items);
+  const ticket = entries.find((it) => !isBlock(it));
   const { gates = [], changes = [] } = office().value ?? {};
   const atGates = gates.flatMap(({ cars }) => cars).filter((car) => car.plate === plate);
   refreshOnChange(plate, JSON.stringify([stays, atGates, changes[0]]));
@@ -79,10 +83,10 @@ export function carView(text) {
   const standing = [
     stay && (stay.probably_gone ? t("car.not_counted") : duration(secondsSince(stay.since))),
     stays.length > 1 && t("car.conflict", { count: stays.length }),
-    found.value && !isUnread(plate) && (listed ? periodsText(listed) : t("car.not_listed")),
+    list.value && !isUnread(plate) && (entriesText(entries) || t("car.not_listed")),
   ];
   // The actions depend on these answers, and must not move once they are shown.
-  const isSettled = [past, found, unmatched].every(({ value, error }) => value || error);
+  const isSettled = [past, found, list, unmatched].every(({ value, error }) => value || error);
   return [
     h(
       "header.card.car",
@@ -100,8 +104,9 @@ export function carView(text) {
               })
             : t("car.not_inside"),
         ),
-        listed?.holder && h("p", {}, t("car.holder"), " ", h("bdi", {}, listed.holder)),
-        listed?.permit && permitLine(listed),
+        holderOf(listed) && h("p", {}, t("car.holder"), " ", h("bdi", {}, holderOf(listed))),
+        ticket?.permit && permitLine(ticket),
+        listed && outlook && h("p", {}, outlookText(outlook)),
         h("p.soft", {}, standing.filter(Boolean).join(" · ")),
         listed?.reason && h("p", {}, h("q", {}, listed.reason)),
       ),
@@ -122,7 +127,9 @@ export function carView(text) {
           card(
             t("car.actions"),
             null,
-            loaded(isSettled ? where : {}, () => carActions({ plate, stays, listed, last, exits })),
+            loaded(isSettled ? where : {}, () =>
+              carActions({ plate, stays, entries, last, exits }),
+            ),
           ),
         similar.length > 0 &&
           card(
@@ -141,12 +148,14 @@ export function carView(text) {
 
 /**
  * The permit of an entry, and its other cars.
- * @param {import("../api/documents.js").ListedPlate} listed
+ * @param {import("../api/documents.js").Entry} ticket
  */
 function permitLine({ plate, permit }) {
   const found = query("search", { text: permit }, JOURNAL_MS).value?.items ?? [];
+  const shares = (/** @type {{permit: string}} */ it) =>
+    it.permit.toUpperCase() === permit.toUpperCase();
   const others = found
-    .filter(({ listed }) => listed?.permit.toUpperCase() === permit.toUpperCase())
+    .filter(({ listed }) => listed && entriesOf(listed).some(shares))
     .filter(({ listed }) => listed?.plate !== plate)
     .map((car, index) => [
       index === 0 ? ` · ${t("car.permit.others")} ` : ", ",

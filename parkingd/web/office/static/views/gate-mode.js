@@ -12,8 +12,8 @@ import { t } from "../text/translate.js";
 import { actionButton, field, radio, reasonField, select, withFirst } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
+import { endOfDayMs } from "./entry-fields.js";
 import { blocksAt } from "./gate-actions.js";
-import { endOfDayMs } from "./period-fields.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../app/state.js").Values} Values */

@@ -2,14 +2,15 @@
 
 import { post } from "../api/client.js";
 import { showError, showRemarks } from "../app/actions.js";
+import { h } from "../app/dom.js";
 import { remarkOf, remarksIn } from "../text/problems.js";
 import { t } from "../text/translate.js";
-import { removeIfListed } from "./period-writes.js";
+import { batchesOf } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
 
-/** This many of the longest rows, and all periods of one more plate, fit into one request. */
-const BATCH_ROWS = 30;
+/** The result names this many refused plates, and this many warnings. */
+const NAMED_MAX = 8;
 /** The preview has shown these warnings in its own way. */
 export const SHOWN = [
   "unused_columns",
@@ -18,9 +19,7 @@ export const SHOWN = [
   "tags_as_plates",
   "word_unused",
   "schedule_zone",
-  "denial_lifted",
   "access_shortened",
-  "also_removed",
   "details_replaced",
   "dates_changed",
 ];
@@ -28,61 +27,33 @@ export const SHOWN = [
 const OF_WHOLE_FILE = ["holder_has_others", "end_far_ahead"];
 
 /**
- * The rows of each request. All periods of one plate are in the same request.
- * @param {ListPreview["items"]} periods
- */
-function batchesOf(periods) {
-  const batches = [];
-  /** @type {ListPreview["items"]} */
-  let rows = [];
-  for (const [index, period] of periods.entries()) {
-    rows.push(period);
-    if (rows.length >= BATCH_ROWS && periods[index + 1]?.plate !== period.plate) {
-      batches.push(rows);
-      rows = [];
-    }
-  }
-  if (rows.length > 0) batches.push(rows);
-  return batches;
-}
-
-/**
  * Sends an import. After a failure the whole import can be repeated: unchanged entries are skipped.
  * @param {ListPreview} preview
  * @param {(done: number) => boolean} goesOn Asked before each request.
  */
-export async function send(preview, goesOn) {
-  const { items, changes, removals, unchanged, early_removals: earlyCount } = preview;
-  const inFile = new Set(items.map((item) => item.plate));
-  const changed = new Set(changes.map((it) => it.plate));
-  const writes = items.filter(({ plate }) => changed.has(plate));
-  const dropped = new Set([...changed].filter((plate) => !inFile.has(plate)));
+export async function send({ items, changes, unchanged, last_removals: lastCount }, goesOn) {
+  const leaving = new Set(changes.filter((it) => it.change === "removed").map((it) => it.plate));
+  const writes = batchesOf(items.slice(0, items.length - lastCount));
+  const removals = batchesOf(items.slice(items.length - lastCount));
   const total = { accepted: 0, removed: 0, unchanged };
   const warnings = new Map();
-  let hasFailures = false;
-  /** @param {ListPreview["removals"][number]} removal */
-  const removing = (removal) => async () => {
+  /** @type {Set<string | undefined>} */
+  const refused = new Set();
+  for (const rows of [...writes, ...removals]) {
     // A refused row may be the new plate of a holder.
-    if (hasFailures)
-      return void warnings.set("", { code: "nothing_removed", text: "", values: {} });
-    await removeIfListed(removal);
-    if (dropped.delete(removal.plate)) total.removed += 1;
-  };
-  const requests = removals.slice(0, earlyCount).map(removing);
-  for (const rows of batchesOf(writes)) {
-    requests.push(async () => {
-      const answer = await post("list_rows", { rows });
-      const saved = new Set(rows.map((row) => row.plate));
-      for (const { line } of answer.failed) saved.delete(rows[line - 1]?.plate ?? "");
-      total.accepted += saved.size;
-      hasFailures ||= answer.failed.length > 0;
-      for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
-        if (![...SHOWN, ...OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
-    });
-  }
-  for (const request of [...requests, ...removals.slice(earlyCount).map(removing)]) {
+    if (rows === removals[0] && refused.size > 0) {
+      warnings.set("", { code: "nothing_removed", text: "", values: {} });
+      break;
+    }
     if (!goesOn(total.accepted + total.removed)) return showError(t("import.stopped", total));
-    await request();
+    const answer = await post("list_rows", { rows });
+    for (const { line } of answer.failed) refused.add(rows[line - 1]?.plate);
+    for (const plate of new Set(rows.map((row) => row.plate)))
+      if (!refused.has(plate)) total[leaving.has(plate) ? "removed" : "accepted"] += 1;
+    for (const remark of [...answer.failed.map(remarkOf), ...remarksIn(answer)])
+      if (![...SHOWN, ...OF_WHOLE_FILE].includes(remark.code)) warnings.set(remark.text, remark);
   }
-  showRemarks(t("import.done", total), [...warnings.values()].slice(0, 8));
+  const plates = [...refused].slice(0, NAMED_MAX).join(", ");
+  const refusal = plates && h("p", {}, t("import.refused", { count: refused.size, plates }));
+  showRemarks([t("import.done", total), refusal], [...warnings.values()].slice(-NAMED_MAX));
 }

@@ -1,17 +1,26 @@
 /** "These too": a holder's other plates and tags, when one entry is blocked, ended or removed. */
 
+import { get, RequestError } from "../api/client.js";
 import { nowMs, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
-import { endMs, periodsOf, periodsText } from "../text/periods.js";
+import { endMs, entriesOf, entriesText, isBlock, startMs } from "../text/entries.js";
 import { remarksIn } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { choice } from "../widgets/controls.js";
 import { banner } from "../widgets/panels.js";
-import { findEntry } from "./period-writes.js";
+import { batchesOf, failureText, rowOf, sendRows } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-/** @typedef {import("../api/documents.js").Change} Change */
+/** @typedef {import("../api/documents.js").Entry} Entry */
 /** @typedef {import("../app/state.js").Values} Values */
+/**
+ * @typedef {object} Offer
+ * @property {"block" | "end" | "remove"} action
+ * @property {Entry[]} own The entries that the dialog is about. They name the holders.
+ * @property {number} [sinceMs] When the action takes effect.
+ * @property {(tickets: Entry[]) => import("../api/documents.js").ListRow[]} rowsFor Gets the
+ *   holder's tickets of one other plate.
+ */
 
 /** The names of this module's form fields begin with this text. */
 const FIELD = "other:";
@@ -26,16 +35,31 @@ function holderKey(holder) {
 }
 
 /**
- * The other entries that allow this entry's holder at or after a time.
- * @param {ListedPlate} entry
+ * A test for the tickets that have the holder of one of these entries.
+ * @param {Entry[]} own
  */
-export function otherEntries(entry, sinceMs = 0) {
-  const holders = new Set(periodsOf(entry).map((it) => holderKey(it.holder)));
-  const fromMs = Math.max(sinceMs, nowMs());
-  const allows = (/** @type {import("../text/periods.js").Period} */ it) =>
-    it.holder && it.access === "allow" && holders.has(holderKey(it.holder)) && endMs(it) > fromMs;
+function ofHolders(own) {
+  const holders = new Set(own.map((it) => holderKey(it.holder)));
+  return (/** @type {Entry} */ it) =>
+    it.holder && !isBlock(it) && holders.has(holderKey(it.holder));
+}
+
+/**
+ * The other plates with which the holders of these entries can enter at or after a time.
+ * @param {Entry[]} own
+ */
+export function otherPlates(own, sinceMs = 0) {
+  if (!own.some((it) => it.holder)) return [];
+  const [isOfHolder, plates] = [ofHolders(own), new Set(own.map((it) => it.plate))];
+  const admits = (/** @type {Entry[]} */ entries) =>
+    entries.filter(isOfHolder).some((ticket) => {
+      const fromMs = Math.max(sinceMs, nowMs(), startMs(ticket));
+      const covers = (/** @type {Entry} */ it) =>
+        isBlock(it) && !it.days && !it.hours && startMs(it) <= fromMs && endMs(it) >= endMs(ticket);
+      return endMs(ticket) > fromMs && !entries.some(covers);
+    });
   const all = query("list", {}, 30_000).value?.items ?? [];
-  return all.filter((other) => other.plate !== entry.plate && periodsOf(other).some(allows));
+  return all.filter((it) => !plates.has(it.plate) && admits(entriesOf(it)));
 }
 
 /** @param {string[]} plates */
@@ -50,54 +74,59 @@ export function othersBanner(others) {
 }
 
 /**
- * The offer. Nothing is selected at first, because a holder may be a whole company.
- * @param {"block" | "end" | "remove"} action
- * @param {ListedPlate[]} others
+ * @param {Entry[]} own
+ * @returns {Offer}
+ */
+export function removalOffer(own) {
+  return { action: "remove", own, rowsFor: (tickets) => tickets.map((it) => rowOf("drop", it)) };
+}
+
+/**
+ * Nothing is selected at first, because a holder may be a whole company.
+ * @param {Offer | undefined} offer
  * @param {Values} typed
  */
-export function theseToo(action, others, typed) {
+export function theseToo(offer, typed) {
+  const others = offer ? otherPlates(offer.own, offer.sinceMs) : [];
+  if (!offer || others.length === 0) return null;
   const row = (/** @type {ListedPlate} */ it) =>
-    choice(it.plate, { name: FIELD + it.plate, checked: true }, periodsText(it));
-  return (
-    others.length > 0 &&
-    h(
-      "div.stack",
-      { key: "others" },
-      othersBanner(others),
-      choice(t(`plates.others.${action}`), { name: FIELD, checked: Boolean(typed[FIELD]) }),
-      typed[FIELD] && others.map(row),
-    )
+    choice(it.plate, { name: FIELD + it.plate, checked: true }, entriesText(entriesOf(it)));
+  const all = { name: FIELD, checked: Boolean(typed[FIELD]) };
+  const hint = offer.action === "block" ? "" : t("plates.others.hint");
+  return h(
+    "div.stack",
+    { key: "others" },
+    othersBanner(others),
+    choice(t(`plates.others.${offer.action}`), all, hint),
+    typed[FIELD] && others.map(row),
   );
 }
 
 /**
- * A form's values without the fields of the offer.
+ * Repeats a change for the selected plates. Call it only after that change has succeeded.
+ * @param {Offer | undefined} offer
  * @param {Values} typed
+ * @param {import("../api/documents.js").Change} first The answer to that change.
+ * @returns {Promise<{answer: import("../api/documents.js").Change, text: string}>} That answer,
+ *   which now names only the plates that remain valid, and a sentence about the changed ones.
  */
-export function ownValues(typed) {
-  return Object.fromEntries(Object.entries(typed).filter(([name]) => !name.startsWith(FIELD)));
-}
-
-/**
- * Repeats a change for the selected entries.
- * @param {Values} typed
- * @param {Change} first The answer for the entry itself.
- * @param {(other: ListedPlate) => Promise<Change>} apply
- * @returns {Promise<{answer: Change, text: string}>} The first answer, which now names only the
- *   entries that remain valid, and a sentence about the changed ones.
- */
-export async function applyToOthers(typed, first, apply) {
-  const names = Object.keys(typed).filter((name) => name.startsWith(FIELD) && name !== FIELD);
-  const plates = names.map((name) => name.slice(FIELD.length));
+export async function applyToOthers(offer, typed, first) {
+  const isSelected = (/** @type {ListedPlate} */ it) => typed[FIELD + it.plate];
+  const selected = typed[FIELD] ? (await get("list")).items.filter(isSelected) : [];
+  if (!offer || selected.length === 0) return { answer: first, text: "" };
+  const rows = selected.flatMap((it) => offer.rowsFor(entriesOf(it).filter(ofHolders(offer.own))));
   let last = first;
-  for (const plate of plates) {
-    const other = await findEntry(plate);
-    if (other?.plate === plate) last = await apply(other);
+  for (const batch of batchesOf(rows)) {
+    const answer = await sendRows(batch);
+    const [failure] = answer.failed;
+    const values = failure && { plate: batch[failure.line - 1]?.plate, why: failureText(failure) };
+    if (values) throw new RequestError(0, { reason: t("plates.others.failed", values) });
+    last = answer;
   }
   const remarks = [
     ...remarksIn(first).filter(({ code }) => code !== "holder_has_others"),
     ...remarksIn(last).filter(({ code }) => code === "holder_has_others"),
   ];
-  const text = plates.length > 0 ? t("plates.others.done", { plates: named(plates) }) : "";
+  const text = t("plates.others.done", { plates: named(selected.map((it) => it.plate)) });
   return { answer: { warnings: remarks.map((it) => it.text), remarks }, text };
 }

@@ -1,57 +1,66 @@
 /** What an import would add, change, remove and leave out. */
 
 import { h } from "../app/dom.js";
+import { isBlock, isFromFile, kindText, validityText } from "../text/entries.js";
 import { number } from "../text/format.js";
-import { validityText } from "../text/periods.js";
 import { remarkOf, remarks } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { banner, table } from "../widgets/panels.js";
+import { without } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
+/** @typedef {import("../api/documents.js").Entry} Entry */
 /** @typedef {ListPreview["changes"][number]} Change */
 
 const ROWS_SHOWN = 8;
 /** Changes that take something away are shown up to this number. */
 const LOSSES_SHOWN = 500;
 
-/** @type {[import("../text/translate.js").Key, (period: Change["after"][number]) => string][]} */
+/** @type {[import("../text/translate.js").Key, (entry: Entry) => string][]} */
 const FACTS = [
   ["plates.holder", (it) => it.holder],
-  ["plates.access", (it) => (it.access === "deny" ? t("plates.blocked") : "")],
-  ["plates.group", (it) => it.group],
+  ["plates.group", kindText],
   ["plates.validity", validityText],
   ["plates.permit", (it) => it.permit],
   ["plates.note", (it) => it.reason],
 ];
 
 /**
- * The different values that one fact has in these periods.
- * @param {Change["after"]} periods
- * @param {(period: Change["after"][number]) => string} fact
+ * The entries that go and come. One that replaces another shows only its changed fields.
+ * @param {Change} change
  */
-function factText(periods, fact) {
-  const values = new Set(periods.map((period) => fact(period) || "–"));
-  return [...values].join(t("import.then"));
+function difference({ plate, change, takes_away: takesAway, ...sides }) {
+  const before = sides.before.map((it) => ({ ...it, plate }));
+  const after = sides.after.map((it) => ({ ...it, plate }));
+  const [gone, come] = [without(before, after), without(after, before)];
+  const [old, now] = [gone[0], come[0]];
+  if (old && now && gone.length + come.length === 2 && old.access === now.access)
+    return changedFacts(old, now, takesAway);
+  const lines = (/** @type {"goes" | "comes"} */ verb, /** @type {Entry[]} */ entries) => [
+    entries.slice(0, ROWS_SHOWN).map((entry) => {
+      const facts = FACTS.map(([, fact]) => fact(entry)).filter(Boolean);
+      const label = h("b", { class: takesAway && "bad" }, `${t(`import.${verb}`)}: `);
+      return h("p", {}, change === "changed" && label, facts.join(" · "));
+    }),
+    further(entries.length - ROWS_SHOWN),
+  ];
+  return [lines("goes", gone), lines("comes", come)];
 }
 
-/** @param {Change} change */
-function difference({ change, before, after, takes_away: takesAway }) {
-  if (change !== "changed") {
-    const periods = change === "added" ? after : before;
-    const texts = FACTS.map(([, fact]) => factText(periods, fact));
-    return texts.filter((text) => text !== "–").join(" · ");
-  }
-  const lines = FACTS.map(([label, fact]) => {
-    const old = factText(before, fact);
-    const now = factText(after, fact);
-    const value = h("b", { class: takesAway && "bad" }, now);
-    return old !== now && h("p", {}, `${t(label)}: ${old} → `, value);
-  }).filter(Boolean);
-  if (lines.length > 0) return lines;
-  const source = (/** @type {Change["after"][number]} */ it) => it.block_source ?? "";
-  return t(
-    factText(before, source) === factText(after, source) ? "import.times" : "import.explicit",
-  );
+/**
+ * @param {Entry} old
+ * @param {Entry} now
+ * @param {boolean} takesAway
+ */
+function changedFacts(old, now, takesAway) {
+  const lines = FACTS.filter(([, fact]) => fact(old) !== fact(now)).map(([label, fact]) => {
+    const value = h("b", { class: takesAway && "bad" }, fact(now) || "–");
+    return h("p", {}, `${t(label)}: ${fact(old) || "–"} → `, value);
+  });
+  const isTakenOver = isFromFile(now) && old.block_source !== now.block_source;
+  if (isTakenOver) lines.push(h("p", {}, t("import.taken_over")));
+  const kind = isBlock(now) && h("p", {}, t("plates.block"));
+  return [kind, lines.length > 0 ? lines : t("import.times")];
 }
 
 /** @param {number} count */

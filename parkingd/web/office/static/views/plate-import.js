@@ -159,12 +159,12 @@ async function openPreview(upload, header, answers, isRemembered) {
     update();
     return state.dialog === dialog;
   };
-  const isReady = () => !question() && Boolean(found?.items.length || found?.removals.length);
+  const isReady = () => !question() && Boolean(found?.plates || found?.items.length);
   const submit = async (/** @type {import("../app/state.js").Values} */ values) => {
     const asked = question();
     if (asked) takeAnswer(answers, asked, Number(values.answer));
     if (!isReady()) return openPreview(upload, header, answers, isRemembered);
-    // The rows hold whole periods, so an old preview would undo what was changed since.
+    // The rows name entries by their values, which may have changed since the preview.
     const shown = JSON.stringify(found?.changes);
     await reread();
     if (!found || question() || JSON.stringify(found.changes) !== shown)
@@ -195,10 +195,8 @@ async function openPreview(upload, header, answers, isRemembered) {
  * @param {Answers} answers
  */
 function summaryView(preview, { group, replace }) {
-  const { items, table, without_car: withoutCar } = preview;
-  const plates = (/** @type {typeof items} */ rows) => new Set(rows.map((it) => it.plate)).size;
-  const blocked = plates(items.filter((entry) => entry.access === "deny"));
-  const total = t(items.length > 0 ? "import.found" : "import.nothing", { count: plates(items) });
+  const { plates, blocked, table, without_car: withoutCar } = preview;
+  const total = t(plates > 0 ? "import.found" : "import.nothing", { count: plates });
   return [
     h(
       "p",

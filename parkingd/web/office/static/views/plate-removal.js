@@ -1,90 +1,96 @@
-/** The dialogs that remove a known plate, one of its periods, or the expired entries. */
+/** The dialogs that remove a known plate, one of its entries, or the expired entries. */
 
-import { change } from "../api/client.js";
+import { change, RequestError } from "../api/client.js";
+import { query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
+import {
+  endMs,
+  entriesOf,
+  entriesText,
+  isBlock,
+  isFromFile,
+  listingText,
+} from "../text/entries.js";
 import { number } from "../text/format.js";
-import { endMs, listingText, periodsOf, startMs } from "../text/periods.js";
+import { groupKey } from "../text/groups.js";
 import { t } from "../text/translate.js";
-import { choice, select } from "../widgets/controls.js";
+import { select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { applyToOthers, otherEntries, theseToo } from "./other-entries.js";
-import { factsOf, partsOf, remove, restore, showSaved } from "./period-writes.js";
+import { exchange, showSaved } from "./entry-writes.js";
+import { applyToOthers, removalOffer, theseToo } from "./other-entries.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-/** @typedef {import("../text/periods.js").Period} Period */
+/** @typedef {import("../api/documents.js").Entry} Entry */
 
 /**
- * If the same terms apply just before and just after a period: the ticket that it interrupts, and a
- * checkbox to give that ticket the days that become free.
- * @param {ListedPlate} entry
- * @param {Period} period
+ * @param {string} plate
+ * @param {Entry[]} seen
+ * @param {() => void} back
  */
-export function interruptedBy(entry, period) {
-  const ticket = periodsOf(entry).find((it) => endMs(it) === startMs(period));
-  const rest = periodsOf(entry).find((it) => startMs(it) === endMs(period));
-  if (!ticket || !rest || JSON.stringify(factsOf(ticket)) !== JSON.stringify(factsOf(rest))) return;
-  // The week between two extra days also has equal neighbours, but is longer than they are.
-  const checked = 2 * (endMs(period) - startMs(period)) <= endMs(rest) - startMs(ticket);
-  const offer = choice(t("plates.restore"), { name: "restores", checked }, listingText(ticket));
-  return { ticket, offer };
-}
-
-/** @param {ListedPlate} entry */
-export function openRemoveDialog(entry) {
-  const { plate } = entry;
+export function openRemoveDialog(plate, seen, back) {
+  const offer = removalOffer(seen);
+  const present = () => query("list", { plate }).value?.items;
   openDialog({
     title: t("plates.remove"),
     body: (typed) => [
       h("p", {}, t("plates.remove.question", { plate })),
-      theseToo("remove", otherEntries(entry), typed),
+      h("p.soft", {}, entriesText(entriesOf(...(present() ?? [])))),
+      theseToo(offer, typed),
     ],
     confirm: t("form.remove"),
     style: "danger",
     submit: async (typed) => {
-      const own = await remove(plate);
-      const { answer, text } = await applyToOthers(typed, own, (other) => remove(other.plate));
+      const own = await change("list_remove", { plate }).catch((error) => {
+        if (error instanceof RequestError && error.code === "not_listed") return {};
+        throw error;
+      });
+      const { answer, text } = await applyToOthers(offer, typed, own);
       showDone([t("plates.removed", { plate }), text && h("p", {}, text)], answer);
     },
+    back,
   });
 }
 
 /**
- * @param {ListedPlate} entry
- * @param {Period} period One of its later periods.
+ * @param {Entry} entry
+ * @param {Entry[]} seen All entries of its plate.
+ * @param {() => void} back
  */
-export function openRemovePeriodDialog(entry, period) {
-  const { plate } = entry;
-  const interrupted = interruptedBy(entry, period);
-  const [fromMs, untilMs] = [startMs(period), endMs(period)];
+export function openRemoveEntryDialog(entry, seen, back) {
+  const label = t(isBlock(entry) ? "plates.unblock" : "form.remove");
+  const offer = isBlock(entry) || entry.is_booking ? undefined : removalOffer([entry]);
   openDialog({
-    title: t("plates.later.remove"),
-    body: () => [h("p", {}, listingText(period)), interrupted?.offer],
-    confirm: t("form.remove"),
+    title: `${label}: ${entry.plate}`,
+    body: (typed) => [
+      h("p", {}, [listingText(entry), entry.holder, entry.reason].filter(Boolean).join(" · ")),
+      isFromFile(entry) && h("p", {}, t("plates.file.hint")),
+      seen.length > 1 && h("p.soft", {}, t("plates.rest_stays")),
+      theseToo(offer, typed),
+    ],
+    confirm: label,
     style: "danger",
-    submit: async ({ restores }) => {
-      if (interrupted && restores) {
-        await restore(plate, interrupted.ticket, fromMs, untilMs);
-        return showSaved(plate, {});
-      }
-      const renewals = partsOf(entry)
-        .map(startMs)
-        .filter((it) => it > fromMs && it < untilMs);
-      for (const start of renewals) await remove(plate, start);
-      await showSaved(plate, await remove(plate, fromMs));
+    submit: async (typed) => {
+      const own = await exchange(entry, undefined, seen);
+      const { answer, text } = await applyToOthers(offer, typed, own);
+      await showSaved(entry.plate, answer, text);
     },
+    back,
   });
 }
 
 /** @param {ListedPlate[]} expired */
 export function openRemoveExpiredDialog(expired) {
-  const countOf = (/** @type {string} */ group) =>
-    expired.filter((it) => !group || it.group.toLowerCase() === group.toLowerCase()).length;
-  const groups = [...new Set(["", ...expired.map((it) => it.group)])].sort();
+  const entries = expired.flatMap((it) => entriesOf(it));
+  const countOf = (/** @type {string} */ group) => {
+    const own = entries.filter((it) => !group || groupKey(it.group) === groupKey(group));
+    return new Set(own.map((it) => it.plate)).size;
+  };
+  const groups = [...new Set(["", ...entries.map((it) => it.group)])].sort();
   /** @type {[string, string][]} */
   const options = groups.map((it) => [it, `${it || t("plates.all")} (${number(countOf(it))})`]);
   // An entry that expires while the dialog is open stays.
-  const until = new Date(Math.max(...expired.map(endMs)));
+  const until = new Date(Math.max(...entries.map(endMs)));
   openDialog({
     title: t("plates.expired.remove"),
     body: ({ group = "" }) => [

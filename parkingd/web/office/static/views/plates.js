@@ -5,13 +5,22 @@ import { nowMs, query } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
+import {
+  entriesOf,
+  hasExpired,
+  holderOf,
+  isBlock,
+  kindText,
+  listingText,
+  NAMED_MAX,
+  validityText,
+} from "../text/entries.js";
 import { DAY_MS, number } from "../text/format.js";
-import { hasExpired, listingText, validityText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { button, download, pills, plateLink } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, heading, loaded, table } from "../widgets/panels.js";
-import { openPlateDialog } from "./plate-form.js";
+import { openAddDialog, openPlateDialog } from "./plate-entries.js";
 import { openImportDialog } from "./plate-import.js";
 import { openRemoveExpiredDialog } from "./plate-removal.js";
 
@@ -39,7 +48,7 @@ export function platesView(group) {
         t("plates.export"),
       ),
       button([icon("upload"), t("plates.import")], openImportDialog),
-      button([icon("add"), t("plates.add")], () => openPlateDialog({}), { class: "primary" }),
+      button([icon("add"), t("plates.add")], () => openAddDialog(), { class: "primary" }),
     ),
     h(
       "div.card.stack",
@@ -60,21 +69,33 @@ function ticketEndMs(entry) {
 
 /** @param {ListedPlate} entry */
 function groupsOf(entry) {
-  const groups = [entry, ...entry.later].map((it) => (it.access === "deny" ? BLOCKED : it.group));
+  const entries = entriesOf(entry);
+  const groups = entries.map((it) => (isBlock(it) ? (hasExpired(it) ? "" : BLOCKED) : it.group));
   const days = (ticketEndMs(entry) - nowMs()) / DAY_MS;
   if (days > 0 && days <= ENDING_DAYS) groups.push(ENDING);
-  if (hasExpired(entry)) groups.push(EXPIRED);
+  if (entries.every(hasExpired)) groups.push(EXPIRED);
   return [...new Set(groups)].filter(Boolean);
+}
+
+/** @param {ListedPlate} item */
+function furtherEntries(item) {
+  const shown = entriesOf(item).slice(1, NAMED_MAX);
+  const count = item.later.length - shown.length;
+  const opener = { type: "button", onclick: () => openPlateDialog(item.plate) };
+  return [
+    shown.map((it) => h("p.soft.small", {}, t("plates.also", { entry: listingText(it) }))),
+    count > 0 && h("button.link.small", opener, t("plates.further", { count })),
+  ];
 }
 
 /** @returns {import("../widgets/panels.js").Column<ListedPlate>[]} */
 function entryColumns() {
   return [
-    { title: t("plates.plate"), cell: (it) => [plateLink(it), h("small", {}, it.holder)] },
+    { title: t("plates.plate"), cell: (it) => [plateLink(it), h("small", {}, holderOf(it))] },
     {
       title: t("plates.group"),
       cell: (it) => [
-        it.access === "deny" ? h("b.bad", {}, t("plates.blocked")) : it.group,
+        isBlock(it) ? h("b.bad", {}, kindText(it)) : kindText(it),
         it.permit && h("p.soft.small", {}, t("plates.with_permit", { permit: it.permit })),
       ],
     },
@@ -82,9 +103,7 @@ function entryColumns() {
       title: t("plates.validity"),
       cell: (it) => [
         h("span", { class: hasExpired(it) && "badge" }, validityText(it)),
-        it.later.map((next) =>
-          h("p.soft.small", {}, t("plates.then", { period: listingText(next) })),
-        ),
+        furtherEntries(it),
       ],
     },
     { title: t("plates.note"), cell: (it) => it.reason, style: "wide soft" },
@@ -133,7 +152,7 @@ function list(entries, group) {
   const { filter, pages } = state.plates;
   const wanted = folded(filter);
   const texts = (/** @type {ListedPlate} */ entry) =>
-    [entry.plate, [entry, ...entry.later].map((it) => [it.holder, it.reason, it.permit])].join();
+    [entry.plate, entriesOf(entry).map((it) => [it.holder, it.reason, it.permit])].join();
   const matching = entries
     .filter((entry) => !group || groupsOf(entry).includes(group))
     .filter((entry) => !wanted || folded(texts(entry)).includes(wanted));
@@ -141,7 +160,7 @@ function list(entries, group) {
   if (matching.length === 0) return empty("search", t("plates.no_match"));
   const shown = matching.slice(0, (pages + 1) * PAGE_ROWS);
   const edit = (/** @type {ListedPlate} */ entry) =>
-    button(icon("pen"), () => openPlateDialog(entry), {
+    button(icon("pen"), () => openPlateDialog(entry.plate), {
       class: "quiet",
       "aria-label": `${t("form.change")}: ${entry.plate}`,
     });

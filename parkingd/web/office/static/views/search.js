@@ -5,9 +5,9 @@ import { query } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state, update } from "../app/state.js";
+import { entriesOf, entriesText, holderOf } from "../text/entries.js";
 import { passage } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
-import { periodsText } from "../text/periods.js";
 import { t } from "../text/translate.js";
 import { shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
@@ -126,9 +126,13 @@ function mayBePlate(text) {
 /** @param {Found} car */
 function result({ plate, text, match, last, listed, inside_since: since, probably_gone: isGone }) {
   const seen = last && passage(last);
+  const entries = listed ? entriesOf(listed) : [];
   const standing = since
     ? t(isGone ? "car.gone_since" : "car.inside_since", { since: moment(since) })
-    : listed && periodsText(listed);
+    : entriesText(entries);
+  const wanted = state.search.toLowerCase();
+  const note =
+    entries.find((it) => it.reason.toLowerCase().includes(wanted))?.reason ?? listed?.reason;
   return h(
     "a.result",
     { key: plate, href: href("car", plate), onclick: clear },
@@ -136,8 +140,8 @@ function result({ plate, text, match, last, listed, inside_since: since, probabl
     h(
       "span.small",
       {},
-      listed?.holder && h("b", {}, listed.holder),
-      match === "note" && listed?.reason && h("q", {}, listed.reason),
+      holderOf(listed) && h("b", {}, holderOf(listed)),
+      match === "note" && note && h("q", {}, note),
       last && seen && h("span", {}, h("b", { class: seen.tone }, seen.title), ` ${ago(last.time)}`),
       standing && h("span", {}, standing),
     ),

@@ -17,6 +17,7 @@ import { banner } from "./panels.js";
  * @property {(values: Values) => Child} body Gets what was typed so far.
  * @property {string} [confirm] The label of the button that submits.
  * @property {(values: Values) => Promise<unknown>} [submit] It may open the next dialog.
+ * @property {() => void} [back] Opens the dialog to which Cancel returns.
  * @property {"danger" | "large"} [style]
  */
 /** @typedef {Dialog & {id: string, values: Values, error: Child}} OpenDialog */
@@ -62,7 +63,11 @@ export function dialogView(dialog) {
       h(
         "footer.buttons",
         {},
-        h("button", closer, t(submit ? "form.cancel" : "form.close")),
+        h(
+          "button",
+          { ...closer, onclick: dialog.back ?? close },
+          t(submit ? "form.cancel" : "form.close"),
+        ),
         submit && h("button.primary", waiting, dialog.confirm ?? t("form.save")),
       ),
       h("button.quiet.corner", { ...closer, "aria-label": t("form.close") }, icon("cross")),

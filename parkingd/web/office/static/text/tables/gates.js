@@ -263,6 +263,18 @@ export const GATES = {
   "change.listed": { en: "saved {plate} as a known plate", de: "speicherte {plate} als bekannt" },
   "change.blocked": { en: "blocked {plate}", de: "sperrte {plate}" },
   "change.unlisted": { en: "took {plate} off the known plates", de: "nahm {plate} von der Liste" },
+  "change.unlisted.block_lifted": {
+    en: "lifted a block of {plate}",
+    de: "hob eine Sperre von {plate} auf",
+  },
+  "change.unlisted.entry_removed": {
+    en: "removed an entry of {plate}",
+    de: "entfernte einen Eintrag von {plate}",
+  },
+  "change.unlisted.booking_cancelled": {
+    en: "cancelled a booking of {plate}",
+    de: "stornierte eine Buchung von {plate}",
+  },
   "change.moved": {
     en: "moved the entry of {plate} to {to}",
     de: "übertrug den Eintrag von {plate} auf {to}",

@@ -25,9 +25,27 @@ export const PLATES = {
     de: "Tragen Sie Dauerparker, Personal und Sperren einzeln ein, oder importieren Sie eine Tabelle.",
   },
   "plates.no_match": { en: "No entry matches", de: "Kein Eintrag passt" },
-  "plates.last_day": { en: "Last valid day", de: "Letzter gültiger Tag" },
-  "plates.first_day": { en: "First valid day", de: "Erster gültiger Tag" },
-  "plates.block": { en: "Block this plate", de: "Dieses Kennzeichen sperren" },
+  "plates.ticket": { en: "Ticket", de: "Berechtigung" },
+  "plates.booking": { en: "Booking", de: "Buchung" },
+  "plates.block": { en: "Block", de: "Sperre" },
+  "plates.booked": { en: "booking ({group})", de: "Buchung ({group})" },
+  "plates.allow": { en: "Add a ticket", de: "Neue Berechtigung" },
+  "plates.deny": { en: "Block", de: "Sperren" },
+  "plates.add.blocked": { en: "Block this plate", de: "Dieses Kennzeichen sperren" },
+  "plates.decides": { en: "Decides now", de: "Maßgeblich" },
+  "plates.also": { en: "Also: {entry}", de: "Außerdem: {entry}" },
+  "plates.further": { en: "and {count} more", de: "und {count} mehr" },
+  "plates.bookings.more": {
+    en: "One more booking|{count} more bookings",
+    de: "Eine weitere Buchung|{count} weitere Buchungen",
+  },
+  "plates.allow.valid_from": { en: "First valid day", de: "Erster gültiger Tag" },
+  "plates.allow.until": { en: "Last valid day", de: "Letzter gültiger Tag" },
+  "plates.deny.valid_from": { en: "First blocked day", de: "Erster gesperrter Tag" },
+  "plates.deny.until": { en: "Last blocked day", de: "Letzter gesperrter Tag" },
+  "plates.time.valid_from": { en: "from {time}", de: "ab {time}" },
+  "plates.time.until": { en: "until {time}", de: "bis {time}" },
+  "plates.block.terms": { en: "Days and hours", de: "Tage und Zeiten" },
   "plates.terms": { en: "Days, hours and permit", de: "Tage, Zeiten und Ausweis" },
   "plates.days": { en: "Days", de: "Tage" },
   "plates.hours": { en: "Hours", de: "Zeiten" },
@@ -35,45 +53,27 @@ export const PLATES = {
   "plates.saved": { en: "{plate} has been saved.", de: "{plate} wurde gespeichert." },
   "plates.remove": { en: "Take off the list", de: "Von der Liste nehmen" },
   "plates.remove.question": {
-    en: "{plate} will be treated like any other visitor.",
-    de: "{plate} wird dann wie jeder andere Besucher behandelt.",
+    en: "This deletes all tickets, bookings and blocks of {plate}. The car will be treated like any other visitor.",
+    de: "Das löscht alle Berechtigungen, Buchungen und Sperren von {plate}. Das Fahrzeug wird dann wie jeder andere Besucher behandelt.",
   },
   "plates.removed": {
     en: "{plate} has been taken off the list.",
     de: "{plate} wurde von der Liste genommen.",
   },
   "plates.holder": { en: "Holder", de: "Inhaber" },
-  "plates.access": { en: "Block", de: "Sperre" },
   "plates.weekdays": { en: "Mon Tue Wed Thu Fri Sat Sun", de: "Mo Di Mi Do Fr Sa So" },
   "plates.zone": { en: "Time zone: {zone}", de: "Zeitzone: {zone}" },
   "plates.ending": { en: "Ending within {days} days:", de: "Endet binnen {days} Tagen:" },
-  "plates.then": { en: "Then: {period}", de: "Danach: {period}" },
-  "plates.later": { en: "Later period", de: "Späterer Zeitraum" },
-  "plates.later.remove": { en: "Remove this period", de: "Zeitraum entfernen" },
-  "plates.end_later": {
-    en: "Also remove the later periods",
-    de: "Auch die späteren Zeiträume entfernen",
-  },
   "plates.move": { en: "Move to another plate", de: "Kennzeichen wechseln" },
   "plates.move.new": { en: "New plate", de: "Neues Kennzeichen" },
   "plates.move.hint": {
-    en: "The holder, the group, the note and all periods move to the new plate. {plate} leaves the list.",
-    de: "Inhaber, Gruppe, Notiz und alle Zeiträume gehen auf das neue Kennzeichen über. {plate} wird aus der Liste entfernt.",
+    en: "The new plate gets all tickets and bookings. A block then applies to both plates.",
+    de: "Alle Berechtigungen und Buchungen gehen auf das neue Kennzeichen über. Eine Sperre gilt dann für beide Kennzeichen.",
   },
   "plates.moved": {
-    en: "{plate} now has the entry of {old}.",
-    de: "{plate} hat jetzt den Eintrag von {old}.",
+    en: "{plate} now has the entries of {old}.",
+    de: "{plate} hat jetzt die Einträge von {old}.",
   },
-  "plates.renew": { en: "Add a later period", de: "Zeitraum anfügen" },
-  "plates.renew.hint": {
-    en: "Before and after the new period, the entry stays as it is: {periods}.",
-    de: "Vor und nach dem neuen Zeitraum bleibt der Eintrag, wie er ist: {periods}.",
-  },
-  "plates.restore": {
-    en: "The previous period applies on the days that become free",
-    de: "An den frei werdenden Tagen gilt der vorige Zeitraum",
-  },
-  "plates.now": { en: "Now in effect: {periods}.", de: "Jetzt gilt: {periods}." },
   "plates.with_permit": { en: "Permit {permit}", de: "Ausweis {permit}" },
   "plates.others": {
     en: "The holder can also enter with {plates}.",
@@ -82,6 +82,11 @@ export const PLATES = {
   "plates.others.block": { en: "Block these too", de: "Diese auch sperren" },
   "plates.others.end": { en: "End these too", de: "Diese auch beenden" },
   "plates.others.remove": { en: "Remove these too", de: "Diese auch entfernen" },
+  "plates.others.hint": { en: "Their blocks stay.", de: "Ihre Sperren bleiben." },
+  "plates.others.failed": {
+    en: "This plate was saved, but not all the others. {plate}: {why}",
+    de: "Dieses Kennzeichen wurde gespeichert, aber nicht alle anderen. {plate}: {why}",
+  },
   "plates.others.done": {
     en: "The same was done for {plates}.",
     de: "Dasselbe gilt für {plates}.",
@@ -96,28 +101,75 @@ export const PLATES = {
     en: "One expired entry has been removed.|{count} expired entries have been removed.",
     de: "Ein abgelaufener Eintrag wurde entfernt.|{count} abgelaufene Einträge wurden entfernt.",
   },
-  "plates.exists.rest": {
-    en: "What you have filled in applies only to your dates. The rest of this entry stays.",
-    de: "Ihre Angaben gelten nur für Ihren Zeitraum. Der Rest dieses Eintrags bleibt.",
-  },
   "plates.block.hint": {
-    en: "The block replaces the entry ({periods}). If you give the block a last day, the entry applies again afterwards.",
-    de: "Die Sperre ersetzt den Eintrag ({periods}). Hat die Sperre einen letzten Tag, gilt der Eintrag danach wieder.",
+    en: "Without dates or hours, a block applies until it is lifted. The plate's tickets stay.",
+    de: "Ohne Daten und Zeiten gilt eine Sperre, bis sie aufgehoben wird. Berechtigungen bleiben erhalten.",
   },
-  "plates.block.limited": {
-    en: "The block applies only to the dates, days and hours in this form.",
-    de: "Die Sperre gilt nur für den Zeitraum, die Tage und die Zeiten in diesem Formular.",
+  "plates.exists": {
+    en: "{plate} is already listed, so nothing was saved yet. Change an entry, or add yours: the form keeps what you have typed.",
+    de: "{plate} ist schon eingetragen, daher wurde noch nichts gespeichert. Ändern Sie einen Eintrag, oder fügen Sie Ihren hinzu: Ihre Eingaben bleiben im Formular.",
   },
-  "plates.exists": { en: "{plate} is already listed", de: "{plate} ist schon eingetragen" },
-  "plates.exists.hint": {
-    en: "What you have filled in will change this entry.",
-    de: "Ihre Angaben ändern diesen Eintrag.",
+  "plates.file.hint": {
+    en: "An imported file has set this block. The next import may set it again.",
+    de: "Diese Sperre stammt aus einer importierten Datei. Der nächste Import kann sie erneut setzen.",
   },
-  "plates.unblock.endless": {
-    en: "Without a last valid day, this plate gets a ticket that never ends.",
-    de: "Ohne letzten gültigen Tag ist dieses Kennzeichen dann unbefristet berechtigt.",
+  "plates.booking.hint": {
+    en: "With more time or another group, a booking becomes an ordinary ticket.",
+    de: "Mit mehr Zeit oder einer anderen Gruppe wird eine Buchung zur gewöhnlichen Berechtigung.",
+  },
+  "plates.rest_stays": {
+    en: "The plate's other entries stay.",
+    de: "Die anderen Einträge des Kennzeichens bleiben.",
+  },
+  "plates.outdated": {
+    en: "Somebody has changed or removed this entry meanwhile, so nothing was saved. Now: {entries}.",
+    de: "Jemand hat diesen Eintrag inzwischen geändert oder entfernt, daher wurde nichts gespeichert. Jetzt: {entries}.",
   },
   "plates.unblock": { en: "Lift the block", de: "Sperre aufheben" },
+
+  // What the barrier does now, and when that changes
+  "outlook.valid": {
+    en: "The barrier now accepts this car's ticket",
+    de: "Die Schranke erkennt dieses Fahrzeug jetzt als berechtigt",
+  },
+  "outlook.blocked": {
+    en: "The barrier now denies this car, because it is blocked",
+    de: "Die Schranke weist dieses Fahrzeug jetzt ab, weil es gesperrt ist",
+  },
+  "outlook.visitor": {
+    en: "The barrier now treats this car as a visitor",
+    de: "Die Schranke behandelt dieses Fahrzeug jetzt als Besucher",
+  },
+  "outlook.shut_out": {
+    en: "The barrier now denies this car, because no ticket applies and visitors may not come in",
+    de: "Die Schranke weist dieses Fahrzeug jetzt ab, weil keine Berechtigung gilt und Besucher nicht einfahren dürfen",
+  },
+  "outlook.lasting": {
+    en: "{now}, and no change is due.",
+    de: "{now}; eine Änderung steht nicht an.",
+  },
+  "outlook.then.valid": {
+    en: "{now}; from {time} its ticket applies.",
+    de: "{now}; ab {time} ist es berechtigt.",
+  },
+  "outlook.then.blocked": {
+    en: "{now}; from {time} it is blocked.",
+    de: "{now}; ab {time} ist es gesperrt.",
+  },
+  "outlook.then.visitor": {
+    en: "{now}; from {time} it counts as a visitor.",
+    de: "{now}; ab {time} gilt es als Besucher.",
+  },
+  "outlook.then.shut_out": {
+    en: "{now}; from {time} visitors may not come in.",
+    de: "{now}; ab {time} dürfen Besucher nicht einfahren.",
+  },
+  "outlook.then.admitted": {
+    en: "{now}; from {time} they may.",
+    de: "{now}; ab {time} dürfen sie es.",
+  },
+
+  // The import
   "import.title": { en: "Import known plates", de: "Kennzeichen importieren" },
   "import.file": { en: "File", de: "Datei" },
   "import.file.hint": {
@@ -227,12 +279,13 @@ export const PLATES = {
   "import.changed": { en: "Changed", de: "Geändert" },
   "import.removed": { en: "Removed", de: "Entfernt" },
   "import.unchanged": { en: "Unchanged: {unchanged}", de: "Unverändert: {unchanged}" },
-  "import.then": { en: "; then ", de: "; danach " },
-  "import.times": { en: "Another start or time of day", de: "Anderer Beginn oder andere Uhrzeit" },
-  "import.explicit": {
-    en: "No answer about a word or column lifts this block any more",
-    de: "Keine Antwort zu einem Wort oder einer Spalte hebt diese Sperre mehr auf",
+  "import.goes": { en: "Goes", de: "Entfällt" },
+  "import.comes": { en: "New", de: "Neu" },
+  "import.taken_over": {
+    en: "This file takes over the block, and may lift it",
+    de: "Diese Datei übernimmt die Sperre und kann sie aufheben",
   },
+  "import.times": { en: "Another start or time of day", de: "Anderer Beginn oder andere Uhrzeit" },
   "import.outdated": {
     en: "The list has changed meanwhile. Check the new preview, and confirm again.",
     de: "Die Liste hat sich inzwischen geändert. Prüfen und bestätigen Sie die neue Vorschau.",
@@ -242,10 +295,12 @@ export const PLATES = {
     en: "Imported: {accepted}. Removed: {removed}. Unchanged: {unchanged}.",
     de: "Importiert: {accepted}. Entfernt: {removed}. Unverändert: {unchanged}.",
   },
+  "import.refused": {
+    en: "Not imported: {plates}.|{count} plates were not imported, such as {plates}.",
+    de: "Nicht importiert: {plates}.|{count} Kennzeichen wurden nicht importiert, etwa {plates}.",
+  },
   "import.stopped": {
     en: "Cancelled. Already imported: {accepted}, removed: {removed}. Import again for the rest.",
     de: "Abgebrochen. Schon importiert: {accepted}, entfernt: {removed}. Ein neuer Import holt den Rest nach.",
   },
-
-  // Parts of the node's sentences
 };
