@@ -110,7 +110,7 @@ CAUGHT_BY: Final[dict[str, Seed]] = {
     "timetable-a-minute-late": ("exact", 0, "timetables"),
     "truncated-reply-with-full-context": ("site", 0, "partitions,messy"),
     "undecided-reading-given-up-early": ("site", 0, "stranded"),
-    "undecided-reading-never-given-up": ("site", 19, "stranded"),
+    "undecided-reading-never-given-up": ("site", 20, "stranded"),
     "waiting-car-taken-for-parked": ("exact", 4, "barriers"),
 }
 """Planted fault -> a seed that catches it."""
