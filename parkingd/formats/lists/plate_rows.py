@@ -70,7 +70,8 @@ class PlateRows:
         if own and (ticket.is_denied or all(it.is_denied for it in others)):
             # The file's block may have the only copy of the holder and the permit.
             fields = (*_OF_HOLDER, "reason") if ticket.is_denied else _OF_HOLDER
-            ticket = ticket._replace(**{it: getattr(own[0], it) for it in fields if it in omitted})
+            block = next((it for it in own if it.start == ticket.start), own[0])
+            ticket = ticket._replace(**{it: getattr(block, it) for it in fields if it in omitted})
             omitted = tuple(it for it in omitted if it not in fields)
         if row.blocked_by:
             ticket = ticket._replace(block_source=self._owners[row.blocked_by])
