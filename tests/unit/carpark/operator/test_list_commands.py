@@ -1,6 +1,9 @@
 """What each command names (docs/reference/tickets.md), in the notation of `list_desk`."""
 
+import pytest
+
 from tests.support.list_desk import table
+from tests.support.tickets import PLATE
 
 CHANGE = "before command after"
 
@@ -162,6 +165,8 @@ def test_replace_removes_the_other_entries_of_its_kind(desk, before, command, af
     a, block -3.. | remove -3.. | a
     a -9..9, b 20..30 | remove -1.. | b 20..30
     a -9..-5, booking h 3..5 | remove -1.. | booking h 3..5
+    a -9..-5, booking h -2..3 | remove -1.. | a -9..-5
+    block a 3.., block b 3.. | remove 3.. |
     a 3..5, b 3..9 | remove 3.. --group b | a 3..5
     a 3..5, block 3..5 region=D | remove 3.. | block 3..5 region=D
     a 3..5 region=D | remove 3.. |
@@ -197,7 +202,32 @@ def test_unblock_lifts_all_blocks_of_the_car_or_that_of_a_start(desk, before, co
     a region=D, a region=F | move M77 | listed with several regions
     a | move KA314 | on the list already
     | move M77 | KA314 is not on the list
-    a | move unknown | plate
+    a | move unknown | unknown
 """)  # fmt: skip
 def test_a_command_that_names_nothing_or_too_much_is_refused(desk, before, command, reason):
     assert reason in desk.store(before).refusal(command)
+
+
+@table(CHANGE, """
+    a, b region=D | move M77 | b region=D
+    a, block ..-1 | move M77 |
+    a region=D, block | move M77 | block
+    a region=D | move KA314 | a
+""")  # fmt: skip
+def test_move_takes_the_tickets_of_one_spelling(desk, before, command, after):
+    assert desk.store(before).after(command) == after
+
+
+def test_a_plate_with_an_unexpired_entry_takes_no_other_plates_tickets(desk):
+    desk.store("a").add(5, 9, plate="M77", access="deny")
+    assert "M77 is on the list already" in desk.refusal("move M77")
+
+
+@pytest.mark.parametrize("plate", ["?", "unknown"])
+def test_no_ticket_is_added_for_an_unreadable_plate(desk, plate):
+    assert desk.node.http("list_add", plate=plate).code == "invalid_plate"
+
+
+def test_an_exact_removal_spares_the_other_spelling(desk):
+    desk.store("a, block region=D").node.http("list_remove", plate=PLATE, exact=True)
+    assert desk.entries() == "block region=D"

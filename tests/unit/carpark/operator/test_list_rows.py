@@ -13,7 +13,7 @@ from tests.support.tickets import PLATE
 
 def exchange(desk, dropped, added):
     rows = [
-        {"plate": PLATE, **entry_item(it._replace(booking=None)), "change": change}
+        {"plate": PLATE, **entry_item(it), "change": change}
         for change, entries in (("drop", dropped), ("add", added))
         for it in desk.parsed(entries)
     ]
@@ -25,14 +25,16 @@ def exchange(desk, dropped, added):
     a holder=Ann | | a ..5 | a ..5, a holder=Ann
     a days=sat, block | a days=sat | | block
     block, block source=file:/x | block source=file:/x | | block
+    | | block source=file:/x | block source=file:/x
     block source=explicit | block | block ..5 | block ..5
     block source=file:/x | block source=file:/x | block ..5 source= | block ..5
     a 1..3 | a ..-1 | a ..9 | a ..9, a 1..3
-    booking h 1..5 | h 1..5 | h 2..4 reason=x | booking h 2..4 reason=x
-    booking h 1..5 | h 1..5 | h 1..6 | h 1..6
-    booking h 1..5 | h 1..5 | b 1..5 | b 1..5
-    booking h 1..9 | h 1..9 | h 5..7, h 1..3 | booking h 1..3, h 5..7
-    a 2..9, booking h 1..5 | a 2..9, h 1..5 | h 2..4, a 3..9 | booking h 2..4, a 3..9
+    booking h 1..5 | h 1..5 | booking h 2..4 reason=x | booking h 2..4 reason=x
+    booking h 1..5 | h 1..5 | h 2..4 | h 2..4
+    booking h 1..5 | h 1..5 | booking h 1..6 | h 1..6
+    booking h 1..5 | h 1..5 | booking b 1..5 | b 1..5
+    booking h 1..9 | h 1..9 | h 5..7, booking h 1..3 | booking h 1..3, h 5..7
+    a 2..9, booking h 1..5 | a 2..9, h 1..5 | booking h 2..4, a 3..9 | booking h 2..4, a 3..9
     booking h 1..5 | | h 1..5 | booking h 1..5
 """)  # fmt: skip
 def test_rows_exchange_exactly_their_entries_and_only_once(desk, before, dropped, added, after):
@@ -47,9 +49,14 @@ def test_the_rows_of_a_plate_fail_together_if_their_entry_was_changed_meanwhile(
     assert (done["accepted"], desk.entries()) == (0, "a ..9 holder=Ann")
 
 
-def test_a_changed_booking_keeps_the_start_that_names_it(desk):
-    exchange(desk.store("booking h 1..5"), "h 1..5", "h 2..4")
-    assert desk.after("remove --only-group h 1..") == ""
+@table("before added cancelled after", """
+    booking h 1..5 | booking h 2..4 | 1.. |
+    booking h 1..9, booking h 4..9 | booking h 5..8, booking h 2..7 | 4.. | booking h 2..7
+    booking b 3..9, booking h 1..9 | booking h 4..8 | 1.. |
+""")  # fmt: skip
+def test_a_changed_booking_keeps_the_start_that_names_it(desk, before, added, cancelled, after):
+    exchange(desk.store(before), before, added)
+    assert desk.after(f"remove --only-group h {cancelled}") == after
 
 
 def test_a_changed_ticket_keeps_the_terms_of_a_later_version(desk):
@@ -67,6 +74,8 @@ def test_a_changed_ticket_keeps_the_terms_of_a_later_version(desk):
     a days=sat | a days=sat | |
     | | a days=sat | schedule_zone
     | | a 1..2 days=sat | schedule_zone days_outside_period
+    | | a ..-1 days=sat | schedule_zone plates_expired
+    a 1..2 days=sat | | b |
     block | | a | blocks_stay
     a ..9 | a ..9 | a ..5 | access_shortened dates_changed
 """)  # fmt: skip
@@ -84,14 +93,22 @@ def test_the_journal_says_what_the_rows_have_dropped(desk, dropped, reason):
 
 
 @pytest.mark.parametrize(
-    ("fields", "after"),
+    ("before", "fields", "after"),
     [
-        ({}, "b ..9 holder=Ann"),
-        ({"merge": True}, "b ..9 holder=Ann, b 20..30"),
-        ({"access": "deny"}, "a ..9 holder=Ann, block b holder=Ann"),
+        ("a ..9 holder=Ann, a 20..30", {}, "b ..9 holder=Ann, a 20..30"),
+        ("a ..9 holder=Ann, a 20..30", {"merge": True}, "b ..9 holder=Ann, b 20..30"),
+        ("a ..9 holder=Ann", {"access": "deny"}, "a ..9 holder=Ann, block b holder=Ann"),
+        ("b ..-1 holder=Ann", {}, "b holder=Ann"),
+        ("b ..-1 holder=Ann", {"merge": True}, "b ..-1 holder=Ann"),
     ],
 )
-def test_a_row_without_change_keeps_the_fields_that_it_omits(desk, fields, after):
-    desk.store("a ..9 holder=Ann, a 20..30")
-    desk.node.http("list_rows", rows=[{"plate": PLATE, "group": "b", **fields}])
-    assert desk.entries().removesuffix(", a 20..30") == after
+def test_a_row_without_change_keeps_the_fields_that_it_omits(desk, before, fields, after):
+    desk.store(before).node.http("list_rows", rows=[{"plate": PLATE, "group": "b", **fields}])
+    assert desk.entries() == after
+
+
+@pytest.mark.parametrize(("count", "codes"), [(5, []), (6, ["permit_shared"])])
+def test_rows_warn_if_many_plates_share_a_permit_and_take_no_placeholder(desk, count, codes):
+    rows = [{"plate": f"A{it}", "permit": "Staff"} for it in range(count)]
+    done = desk.node.http("list_rows", rows=[*rows, {"plate": "unknown"}])
+    assert (remarks(done), done["accepted"]) == (codes, count)

@@ -202,12 +202,12 @@ def test_a_replacing_write_names_what_is_lost(desk):
 
 
 def test_period_names_the_entry_to_edit_and_a_retry_changes_no_other(desk):
-    desk.store("a, b 30..40 holder=Ann, block 70..")
+    desk.store("a, b 30..40 holder=Ann, block 70.. source=file:/x")
     desk.add(50, 60, period_ms=desk.ms(30))
     assert desk.add(50, 60, Failure, period_ms=desk.ms(30)).code == ErrorCode.NOT_LISTED
     desk.add(None, None, group="c", period_ms=0)
     desk.add(None, 80, period_ms=desk.ms(70))
-    assert desk.entries() == "c, b 50..60 holder=Ann, block 70..80"
+    assert desk.entries() == "c, b 50..60 holder=Ann, block 70..80 source=file:/x"
 
 
 def test_access_or_a_group_tells_apart_the_entries_with_one_start(desk):

@@ -41,6 +41,7 @@ def test_rows_name_one_ticket_each_and_a_repetition_changes_nothing(desk, before
     a 3..9 | import from,until/@-1,@2 --group a | a -1..2, a 3..9
     a ..30 | import from,until/@5,@9 --group a | a ..30, a 5..9
     a -30..2 | import from,until,group/@-1,@30,b | a -30..2, b -1..30
+    -30..60 | import from,until/@-1,@5 | -30..60, -1..5
 """)  # fmt: skip
 def test_within_a_group_all_past_starts_name_the_same_ticket(desk, before, command, after):
     assert desk.store(before).after(command) == after
@@ -49,6 +50,8 @@ def test_within_a_group_all_past_starts_name_the_same_ticket(desk, before, comma
 @table(CHANGE, """
     booking h 2..4 | import note/x --group h | booking h 2..4 reason=x
     booking h -3..-1 | import note/x --group h | booking h -3..-1 reason=x
+    a ..-1 reason=x, booking a 1..3 | import note/x --group a
+        | a ..-1 reason=x, booking a 1..3 reason=x
     booking h 2..4 reason=x | import until/@9 | ..9, booking h 2..4 reason=x
     booking h 2..4 reason=x | import permit_id/P --group a | a permit=P, booking h 2..4 reason=x
     booking h 2..4 | import from,until,group/@2,@4,h | booking h 2..4
@@ -65,6 +68,7 @@ def test_only_a_row_of_its_group_names_a_booking(desk, before, command, after):
     a ..30 | import group,until/b,@40 --group c | b ..40
     a ..-1 | import group,until/b,@-5 | b ..-5
     a ..30 | import group,until/A,@5 | A ..5
+    a ..30 | import group,note/,x | ..30 reason=x
 """)  # fmt: skip
 def test_a_row_regroups_a_ticket_unless_it_is_in_the_files_group(desk, before, command, after):
     assert desk.store(before).after(command) == after
@@ -89,6 +93,7 @@ def test_the_rows_of_a_plate_fail_if_one_may_cut_the_wrong_ticket(desk, before, 
     | import holder,permit_id,note,status/Ann,P,x,stolen
         | block holder=Ann reason=x permit=P source=file:/status
     a ..9 | import until,days/@5,sat --deny | block a ..5 days=sat, a ..9
+    block ..5 reason=x | import until/@5 --deny | block ..5 reason=x
     block source=file:/status | import status/stolen --deny | block, block source=file:/status
     block | import status/stolen | block, block source=file:/status
     a ..9, a 9..20 | import from,status/,stolen --group a
@@ -107,7 +112,7 @@ def test_a_blocked_row_adds_a_block_and_leaves_the_tickets_alone(desk, before, c
     a | import hold/yes --column blocked=hold; import hold/no --column blocked=hold | a
     | import holder,permit_id,status/Ann,P,stolen; import status/allow | holder=Ann permit=P
     a | import holder,status/Ann,stolen; import status/allow | a
-    | import note,status/x,stolen; import status/stolen | block reason=x source=file:/status
+    .. | import note,status/x,stolen; import status/stolen | .., block reason=x source=file:/status
     | import note,status/x,stolen; import status/allow | ..
     a, block | import status/allow | a, block
     a | import status/stolen; add --deny; import status/allow | a, block a
