@@ -43,10 +43,7 @@ def planned(
         ("plate,days\nA1,sun", [SEASON._replace(days="sun", zone=LOCAL_ZONE)]),
         ("plate,zone\nA1,Europe/Oslo", [SEASON._replace(zone="Europe/Oslo")]),
         (
-            (
-                "plate,days,hours,time zone\nA1,,8-9,Japan",
-                [SEASON._replace(days="", hours="08:00-09:00")],
-            ),
+            "plate,days,hours,time zone\nA1,,8-9,Japan",
             [SEASON._replace(days="", hours="08:00-09:00")],
         ),
         ("plate,from,until,note\nA1,2027-01-01,2027-12-31,bay 13", [SEASON, RENEWAL]),
