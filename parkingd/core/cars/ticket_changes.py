@@ -238,7 +238,7 @@ def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket
         it for it in pool if has_begun and it.start <= now_ms and is_same_group(it.group, new.group)
     ]
     if new.end <= now_ms:  # No entry will remember this row, so each import would end one more.
-        return [*named, *(it for it in alike if it not in named)]
+        return [*named, *(it for it in alike if it not in named and it.start < new.end)]
     return sorted(named or alike, key=attrgetter("start"))[:1]
 
 
