@@ -12,6 +12,7 @@ from parkingd.core.cars import ticket_changes
 from parkingd.core.cars.ticket_changes import Row
 from parkingd.core.cars.tickets import PERSON, Ticket
 from parkingd.core.events.kinds import REASON_ENTRY_REMOVED, REASON_UNBLOCKED
+from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.remarks import Coded
@@ -94,15 +95,19 @@ class RowImport:
 
 def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) -> list[Ticket]:
     """The entries without those that the rows drop, and with those that they add. Raises
-    ValueError if an entry to replace is gone: the added one would stand beside its successor."""
+    ValueError if an entry to drop has been changed, because its successor would stay."""
     dropped = {_shown(it.ticket) for it in rows if it.change == DROP}
     added = [it for it in rows if it.change == ADD]
     listed = {_shown(it) for it in entries}
-    is_repeated = all(_shown(it.ticket) in listed for it in added)
-    if not is_repeated and any(it.end > now_ms for it in dropped - listed):
-        raise ValueError(ENTRY_CHANGED)
     old = [it for it in entries if _shown(it) in dropped]
     kept = [it for it in entries if _shown(it) not in dropped]
+    missing = [it for it in dropped - listed if it.end > now_ms]
+    if added:
+        is_repeated = all(_shown(it.ticket) in listed for it in added)
+    else:
+        is_repeated = {*map(_name, missing)}.isdisjoint(map(_name, kept))
+    if missing and not is_repeated:
+        raise ValueError(ENTRY_CHANGED)
     present = {_shown(it) for it in kept}
     new = [it for it in added if _shown(it.ticket) not in present]
     starts = {it.start for it in old}
@@ -126,6 +131,11 @@ def _successor(row: ListRow, dropped: list[Ticket]) -> Ticket:
         return ticket_changes.checked(new)
     dropped.remove(old)
     return ticket_changes.merged(old if row.is_booking else old._replace(booking=None), Row(new))
+
+
+def _name(entry: Ticket) -> tuple[object, ...]:
+    """What an edit of an entry usually leaves as it is."""
+    return entry.is_denied, entry.owner, group_key(entry.group), entry.start
 
 
 def _shown(entry: Ticket) -> Ticket:

@@ -307,7 +307,7 @@ def _repeated(tickets: Sequence[Ticket], row: Row, now_ms: int) -> Ticket | None
     ticket of its holder, which a booking of another group or an earlier ticket is not."""
     has_dates = any(map(row.gives, _DATES)) and row.gives("group")
     pool = tickets if has_dates else _pool(tickets, row, now_ms)
-    if not row.merges and not has_dates:
+    if not row.merges and not row.gives("from_ms"):
         pool = [it for it in pool if _names(row, it, now_ms)]
     return next((it for it in pool if _repeats(row, it)), None)
 
