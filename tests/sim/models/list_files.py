@@ -1,94 +1,94 @@
-"""The files that the model of all writers imports, and the flags that go with them."""
+"""The files that the writers of the list import, and what they mean by `list_reference`."""
 
-from itertools import product
 from typing import NamedTuple
 
-from parkingd.core.plates.normalization import REGION_MARK
+from tests.sim.models import list_reference as model
 from tests.sim.models.list_imports import Import
-from tests.sim.models.writers_reference import FLAG_WORDS, LAST_DAY, Row
+from tests.sim.models.list_reference import PERSON
 
-SPELLINGS = (f"WOBN581{REGION_MARK}D", "WOBN581")
-"""One plate with and without a region."""
+BLOCKING, IGNORED = ("deny", "stolen", "overdue", "yes"), "cancelled"
 
 
 class Dialect(NamedTuple):
     """How a file says who may come in."""
 
+    column: str | None
     cells: tuple[str, ...]
     columns: tuple[str, ...] = ()
     words: tuple[str, ...] = ()
 
 
-PLAIN, DENY = Dialect(("",)), Dialect(("deny",))
-EXPLICIT = Dialect(("allow", "allow", "stolen", ""))
-PAYMENTS = Dialect(
-    ("paid", "paid", "paid", "overdue", "overdue", "stolen", "allow", ""),
-    words=("paid=allow", "overdue=deny"),
-)
-HOTEL = Dialect(
-    ("confirmed", "confirmed", "cancelled"), words=("confirmed=allow", "cancelled=ignore")
-)
-HOLDS = Dialect(("no", "no", "yes"), columns=("blocked=status",))
-DIALECTS = (PLAIN, PLAIN, DENY, EXPLICIT, *[PAYMENTS] * 4, HOTEL, HOTEL, HOLDS)
+PLAIN, DENY = Dialect(None, ("",)), Dialect(None, ("deny",))
+ACCESS = Dialect("access", ("allow", "allow", "deny", "stolen"))
+PAYMENTS = Dialect("status", ("paid", "paid", "overdue"), words=("paid=allow", "overdue=deny"))
+HOLDS = Dialect("hold", ("no", "no", "yes"), columns=("blocked=hold",))
+HOTEL = Dialect("status", ("ok", "ok", IGNORED), words=("ok=allow", f"{IGNORED}=ignore"))
+DIALECTS = (PLAIN, PLAIN, PLAIN, DENY, ACCESS, PAYMENTS, PAYMENTS, PAYMENTS, HOLDS, HOTEL)
+
+
+class Line(NamedTuple):
+    plate: str
+    word: str
+    cells: dict
 
 
 class File(NamedTuple):
     dialect: Dialect
-    columns: set[str]
-    """Those besides the plate, the region and the access."""
     group: str
     replace: bool
-    rows: tuple[Row, ...] = ()
+    lines: list[Line]
 
-    @property
-    def has_blocking_flag(self):
-        return self.dialect in (PAYMENTS, HOLDS)
-
-    def rows_of(self, plate):
-        return [it for it in self.rows if it.plate == plate and not it.is_ignored]
-
-    def draw_row(self, rng, plate, holder, first, end):
-        """A row that has only what the columns and flags can say."""
-        columns = self.columns
-        groups = ("staff", "season", self.group or "staff") if "group" in columns else [self.group]
-        return Row(
-            plate,
-            rng.choice(self.dialect.cells),
-            first if "from" in columns and rng.random() < 0.9 else None,
-            end if "until" in columns else LAST_DAY,
-            rng.choice(groups),
-            rng.choice(("", "has key 12")) if "note" in columns else "",
-            holder if "holder" in columns else "",
-        )
-
-    def job(self, stamp):
-        """The text and the flags. ``stamp`` gives the text for a day."""
-        header = ["plate", "region", *sorted(self.columns)]
-        header += [] if self.dialect in (PLAIN, DENY) else ["status"]
-        lines = [header]
-        for row in self.rows:
-            plate, _, region = row.plate.partition(REGION_MARK)
-            cells = row._asdict() | {"plate": plate, "region": region, "status": row.word}
-            cells |= {"from": stamp(row.first), "until": stamp(row.end)}
-            lines.append([cells[it] for it in header])
-        text = "".join(",".join(it) + "\n" for it in lines)
-        _, columns, words = self.dialect
+    def job(self, texts):
+        """The text and the flags. ``texts`` turns a line's cells into those of the file."""
+        column, _, columns, words = self.dialect
+        rows = []
+        for plate, word, cells in self.lines:
+            text, _, region = plate.partition(model.REGION_MARK)
+            row = {"plate": text, "region": region, **texts(cells)}
+            row |= {"zone": "UTC" if cells["hours"] else ""} if "hours" in cells else {}
+            rows.append(row | ({column: word} if column else {}))
+        text = "".join(",".join(it) + "\n" for it in (rows[0], *map(dict.values, rows)))
+        text = text.replace("permit", "shared permit")
         return Import(text, self.group or None, columns, words, self.dialect is DENY, self.replace)
 
-    def unsettled(self, today, stored):
-        """The plates that a second import of this file may change again. ``stored`` has the periods
-        after the first."""
-        # An expired block passes no field on, not even to itself.
-        plates = {it.plate for it in self.rows if it.blocks and it.end <= today}
-        # A row yields to a block of the other spelling, even if the same file ends that block.
-        if all(map(self.rows_of, SPELLINGS)):
-            plates.update(SPELLINGS)
-        # An explicit block ends an earlier row of its file. Later, a flag's word goes around it.
-        for one, other in product(self.rows, repeat=2):
-            is_explicit_block = other.blocks and other.word not in FLAG_WORDS
-            if one.plate == other.plate and one.word in FLAG_WORDS and is_explicit_block:
-                plates.add(one.plate)
-        # A row with one date takes the other from a period, and may now meet another period.
-        if len(self.columns & {"from", "until"}) == 1:
-            plates.update(it.plate for it in self.rows if len(stored.get(it.plate, ())) > 1)
-        return plates
+    def imported(self, listed, day, unfit=(), *, may_remove=True):
+        """The list after the import, and the plates whose rows fail. Raises Refused. ``unfit`` has
+        the plates for which the list has no room."""
+        allowing = [it for plate in listed for it in self._rows(plate)[0]]
+        if self.replace and all(it["group"] != self.group for it in allowing):
+            raise model.Refused
+        flags = {"group": self.group, "owner": self._owner, "replace": self.replace and may_remove}
+        after, failed = dict(listed), set(unfit)
+        for plate in listed.keys() - failed:
+            try:
+                if any(rows := self._rows(plate)):
+                    after[plate] = model.import_rows(listed[plate], day, *rows, **flags)
+                elif flags["replace"]:
+                    after[plate] = model.without_group(listed[plate], self.group)
+            except model.Refused:
+                failed.add(plate)
+        lost = [row for plate in failed for row in self._rows(plate)[0]]
+        if flags["replace"] and any(it.get("end", model.NO_END) > day for it in lost):
+            return self.imported(listed, day, unfit, may_remove=False)
+        return after, failed
+
+    @property
+    def _owner(self):
+        return f"file:{self.group}/{self.dialect.column}"
+
+    def _rows(self, plate):
+        """The fields of the rows that allow this plate, and of those that block it."""
+        allowing, blocking = [], []
+        for _, word, cells in (it for it in self.lines if it.plate == plate):
+            given = ({"group": self.group} if self.group else {}) | cells
+            if word in BLOCKING:
+                # Except for `deny`, the dates and hours belong to a ticket.
+                given |= (
+                    {}
+                    if word == "deny"
+                    else {"first": model.NO_START, "end": model.NO_END, "hours": ""}
+                )
+                blocking.append(given | {"owner": self._owner if self.dialect.column else PERSON})
+            elif word != IGNORED:
+                allowing.append(given)
+        return allowing, blocking

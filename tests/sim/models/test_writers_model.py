@@ -1,4 +1,4 @@
-"""Runs of the model of all writers. The first seeds are in the quick suite's test_known_writers."""
+"""Runs of the model of the list. The first seeds are in the quick suite's test_known_writers."""
 
 import pytest
 
@@ -6,13 +6,13 @@ from tests.sim.models.writers import KINDS, play
 
 
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.parametrize("seed", range(2, 12))
-def test_each_writer_keeps_to_its_own_entries(kind, seed, tmp_path):
+@pytest.mark.parametrize("seed", range(2, 14))
+def test_the_list_and_the_barrier_follow_the_manual(kind, seed, tmp_path):
     play(kind, seed, tmp_path)
 
 
 @pytest.mark.takes_minutes
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.parametrize("seed", range(12, 120))
+@pytest.mark.parametrize("seed", range(14, 200))
 def test_further_seeds(kind, seed, tmp_path):
     play(kind, seed, tmp_path)

@@ -1,215 +1,267 @@
-"""Attendants, booking programs and imports write to one list, in an order that a seed draws.
+"""Attendants, booking programs and imports write to one list, while days pass and cars drive.
 
-A run is one of three `KINDS`:
-  - ``modelled``: after each step, the list and the barrier agree with `writers_reference`. Writes
-    that the model cannot predict are not sent.
-  - ``free``: every write is sent, and a file may have several rows and spellings of a plate.
-  - ``crowded``: the same, with small limits for the list.
-
-In every run, each import keeps the promises in `import_checks`, and an export changes nothing when
-it is imported.
+A seed draws the steps. After each, the entries, the response and the other readers must agree with
+`list_reference`. A run is one of two `KINDS`. A ``crowded`` list has small limits, so a write may
+fail for lack of room, and an expired plate may lose its place.
 """
 
 import csv
-from contextlib import ExitStack, suppress
-from copy import deepcopy
+from collections import Counter
+from contextlib import ExitStack
 from itertools import product
 from random import Random
 from unittest.mock import patch
 
 from parkingd.carpark.operator import list_writes
-from parkingd.core.events.kinds import ACCESS_DENIED, Listing
-from parkingd.formats.lists import import_rows, known_conflicts, known_plan, known_removals
-from tests.sim.models.import_checks import CheckedImport, check_changes_nothing
-from tests.sim.models.list_files import DIALECTS, SPELLINGS, File
+from parkingd.cli.commands import list_import
+from parkingd.formats.lists import known_plan
+from tests.sim.models import list_reference as model
+from tests.sim.models.list_checks import SMALL_LIMITS, Checks
+from tests.sim.models.list_files import DIALECTS, File, Line
 from tests.sim.models.list_imports import ROUTES, Import
-from tests.sim.models.listed_days import ListedDays, clipped
-from tests.sim.models.writers_reference import LAST_DAY, Entry, Intricate, Page, imported
+from tests.sim.models.list_node import ENTRANCES, FIRST_DAY, ListNode
+from tests.sim.models.list_reference import NO_END, NO_START, REGION_MARK
+from tests.support.ruled_lots import lot_with
 
-KINDS = ("modelled", "free", "crowded")
-STEPS = 40
-JOBS = {"import_file": 9, "book": 4, "block": 3, "pass_a_day": 2, "sell": 2, "export": 2}
-JOBS |= {"cancel": 1, "remove_period": 1, "remove": 1, "plant_old_block": 1}
+KINDS = ("roomy", "crowded")
+STEPS = 100
+JOBS = {"sell": 12, "block": 3, "unblock": 3, "remove": 2, "move": 1, "book": 3, "cancel": 1}
+JOBS |= {"import_file": 7, "export": 1, "pass_time": 4}
+JOBS |= {"drive": 9, "share": 1, "limit": 2, "admit": 1, "leave_unread": 1}
 
-PLATES = ("KAPI314", "MUXY907", "HDRT2265", SPELLINGS[0])
-HOLDERS = ("Example Ltd", "Sample Ltd", "Model Ltd")
-SMALL_LIMITS = {"LISTED_MAX": 3, "PERIODS_MAX": 4, "ALL_PERIODS_MAX": 7}
+PLATES = ("KAPI314", "MUXY907", "HDRT2265", "WOBN581", f"WOBN581{REGION_MARK}D")
+FIELDS = {
+    "group": ("staff", "staff", "hotel", "season"),
+    "holder": ("Example Ltd", "Sample Ltd", "Model Ltd"),
+    "reason": ("", "has key 12"),
+    "permit": ("", "P1", "P1"),
+    "hours": ("", *model.HOURS),
+}
+SWITCHES = [[]] * 5 + [["merge"]] * 4 + [["keep_rest"], ["replace"], ["merge", "replace"]]
+ADMISSIONS = (
+    ("known", ()),
+    ("known --hours 16-9 --zone UTC", range(9, 16)),
+    ("all --hours 6-13 --zone Asia/Tokyo", (21, 22, 23, 0, 1, 2, 3)),
+)
+"""The words of `set admit`, and the hours in UTC at which they admit visitors."""
 
 
 class Writers:
-    """Each job first changes the model, if there is one, and then the node."""
+    """Each job changes the node through some entrance, and the model by its rules."""
 
     def __init__(self, kind, seed, folder):
-        self.rng, self.days = Random(f"{kind} {seed}"), ListedDays(folder)
-        self.node, self.is_crowded = self.days.node, kind == "crowded"
-        self.pages = {it: Page(self.days.today) for it in PLATES} if kind == "modelled" else {}
-        self.plates = PLATES if self.pages else (*PLATES, SPELLINGS[1])
-        self.holders = dict(zip(self.plates, HOLDERS * 2, strict=False))
+        self.rng = Random(f"{kind} {seed}")
+        policy = ("forgiving", "soft", "strict")[seed % 3]
+        self.node = ListNode(*lot_with("a", admit="known", count="likely", policy=policy), folder)
+        self.lot = model.Lot(PLATES, FIRST_DAY * 24)
+        self.check = Checks(self.node, self.lot, is_crowded=kind == "crowded")
+        self.node.http("set_stay_hours", stay_hours=720)
+        for group in ("staff", "hotel"):
+            self.node.http("set_group_spaces", group=group, spaces=5)
+        self.pass_time(None)
 
-    def dates(self, starts=(-2, 0, 0, 0, 1, 2, 3, 5), *, may_be_endless=True):
-        first = self.days.today + self.rng.choice(starts)
-        ends = [first + it for it in (1, 2, 3, 6, 9)] + [LAST_DAY] * may_be_endless
-        return first, self.rng.choice(ends)
+    def start(self, plate):
+        """A day, and often the start or the end of an entry."""
+        bounds = {day for it in self.lot.listed[plate] for day in (it.first, it.end)}
+        if (bounds := sorted(bounds - {NO_START, NO_END})) and self.rng.random() < 0.5:
+            return self.rng.choice(bounds)
+        return self.lot.day + self.rng.choice((-2, 0, 0, 1, 2, 4))
 
-    def predict(self, plate, write, *args):
-        """Make a write in the model. Raises Intricate, and the model is then unchanged."""
-        if self.pages:
-            page = deepcopy(self.pages[plate])
-            write(page, *args)
-            self.pages[plate] = page
+    def fields(self, plate, names):
+        given = {it: self.rng.choice(FIELDS[it]) for it in FIELDS if it in names}
+        if "first" in names:
+            given["first"] = self.start(plate)
+        if "end" in names:
+            first = given.get("first", self.lot.day)
+            given["end"] = self.rng.choice([first + it for it in (1, 1, 2, 3, 5, 8)] + [NO_END])
+        return given
 
-    def write(self, action, plate, *switches, first=None, end=None, **flags):
-        """`list add` or `list remove`. Only a crowded list may refuse it."""
-        flags |= {"from": self.days.stamp(first), "until": self.days.stamp(end)}
-        words = [f"--{name.replace('_', '-')}={it}" for name, it in flags.items() if it]
-        words = ["list", action, plate, *words, *(f"--{it}" for it in switches)]
-        print("  ", *words)
-        status, _, err = self.node.run(*words)
-        assert status == 0 or self.is_crowded, err
+    def some(self, **shares):
+        return {name for name, share in shares.items() if self.rng.random() < share}
 
     # --- people and booking programs -----------------------------------------------------
 
-    def pass_a_day(self, _):
-        self.days.go_to(self.days.today + 1)
-        for page in self.pages.values():
-            page.pass_a_day()
+    def write(self, action, plate, given, switches, rule):
+        """Send a command. ``rule`` returns the new entries by plate, or raises Refused."""
+        response = self.node.write(self.rng.choice(ENTRANCES), action, plate, given, switches)
+        self.check.command(response, plate, rule)
 
-    def sell(self, plate):
-        group = self.rng.choice(("staff", "staff", "season", ""))
-        self.add(plate, Entry(*self.dates((0, 0, 0, 1, 3)), group), holder=self.holders[plate])
+    def add(self, plate, given, switches, *, deny=False):
+        lot, flags = self.lot, dict.fromkeys(switches, True)
+        rule = model.add_block if deny else model.add_ticket
+
+        def added():
+            return {plate: rule(lot.listed[plate], lot.day, given, **flags)}
+
+        self.write("add", plate, given, ["deny", *switches] if deny else switches, added)
+
+    def sell(self, plate, *, deny=False):
+        shares = dict.fromkeys(FIELDS, 0.25) | {"group": 0.6, "first": 0.4, "end": 0.6}
+        given, switches = self.fields(plate, self.some(**shares)), self.rng.choice(SWITCHES)
+        self.add(plate, given if "merge" in switches else _filled(given), switches, deny=deny)
 
     def block(self, plate):
-        group = self.rng.choice(("", "staff", "banned"))
-        entry = Entry(*self.dates((0, 0, 1, 2, 3)), group, "explicit")
-        self.add(plate, entry, "deny", reason=self.rng.choice(("", "rude driver")))
-
-    def add(self, plate, entry, *switches, **flags):
-        way = self.rng.choice([["replace"], ["keep-rest"], ["keep-rest"], ["keep-rest"], []])
-        if not way and self.pages:
-            entry = entry._replace(first=0, end=LAST_DAY)
-            self.predict(plate, Page.require_one_period)
-        if way != ["keep-rest"]:
-            self.predict(plate, Page.clear)
-        self.predict(plate, Page.insert, entry)
-        flags |= {"first": entry.first or None, "end": entry.end, "group": entry.group}
-        self.write("add", plate, *switches, *way, **flags)
-
-    def plant_old_block(self, plate):
-        """Store a block as version 0.7.0 did."""
-        entry = Entry(0, self.dates((0,))[1], self.rng.choice(("", "staff")), source="")
-        self.remove(plate)
-        if not self.is_crowded or len(self.days.stored()) < SMALL_LIMITS["LISTED_MAX"]:
-            self.predict(plate, Page.write, entry)
-            print("  ", plate, entry)
-            event = Listing(plate, ACCESS_DENIED, (), self.days.ms(entry.end), entry.group)
-            self.node.box.node._shared.replica.mint(event, self.node.box.now.wall_ms)
+        self.sell(plate, deny=True)
 
     def remove(self, plate):
-        self.predict(plate, Page.clear)
-        if plate in self.days.stored():
-            self.write("remove", plate)
+        given = self.fields(plate, self.some(first=0.5, group=0.4))
+        is_exact = given and self.lot.listed[plate]
+        self.take("remove", plate, [plate] if is_exact else self.lot.spellings(plate), given)
 
-    def remove_period(self, plate):
-        """Lift a block by hand, or remove another period."""
-        periods = clipped(self.days.stored().get(plate, []))
-        if periods and (days := self.days.days_of(self.rng.choice(periods))):
-            self.predict(plate, Page.remove, days)
-            self.write("remove", plate, first=days[0])
+    def unblock(self, plate):
+        given = self.fields(plate, self.some(first=0.4))
+        self.take("unblock", plate, self.lot.spellings(plate), given)
+
+    def take(self, action, plate, spellings, given):
+        lot, choose = self.lot, model.removed if action == "remove" else model.lifted
+
+        def rule():
+            named = choose([it for name in spellings for it in lot.listed[name]], lot.day, given)
+            return {it: model.without(lot.listed[it], named) for it in spellings}
+
+        self.write(action, plate, given, [], rule)
+
+    def move(self, plate):
+        new = self.rng.choice(model.without(PLATES, self.lot.spellings(plate)))
+        print("   to", new)
+        response = self.node.http("list_move", old=plate, new=new)
+        self.check.command(response, new, lambda: self.lot.moved(plate, new))
 
     def book(self, plate):
-        group = self.rng.choice(("hotel", "hotel", "spa"))
-        first, end = self.dates(may_be_endless=False)
-        self.predict(plate, Page.book, group, first, end)
-        guest = {"reason": "room 7", "holder": f"Guest with {plate[:2]}"}
-        self.write("add", plate, first=first, end=end, only_group=group, **guest)
+        lot, group = self.lot, self.rng.choice(("hotel", "hotel", "spa"))
+        names = {"first", "end", *self.some(holder=0.5, permit=0.2, hours=0.2)}
+        given = _filled(self.fields(plate, names))
+        moved = {"period": self.start(plate)} if self.rng.random() < 0.3 else {}
+
+        def rule():
+            booking = given | {"group": group}
+            return {plate: model.book(lot.listed[plate], lot.day, booking, moved.get("period"))}
+
+        for _ in range(self.rng.choice((1, 1, 2))):
+            self.write("add", plate, given | moved | {"only_group": group}, [], rule)
 
     def cancel(self, plate):
-        if names := sorted(self.days.bookings(plate)):
-            group, first = name = self.rng.choice(names)
-            self.predict(plate, Page.cancel, group, first)
-            self.write("remove", plate, first=first, only_group=group)
-            assert name not in self.days.bookings(plate)
+        group, first = self.rng.choice(("hotel", "hotel", "spa")), self.start(plate)
+        rest = {plate: model.cancel(self.lot.listed[plate], group, first)}
+        self.write("remove", plate, {"first": first, "only_group": group}, [], lambda: rest)
 
     # --- imports -------------------------------------------------------------------------
 
-    def draw_file(self):
-        rng = self.rng
-        columns = {it for it in ("group", "note", "holder", "holder") if rng.random() < 0.4}
-        dates = [(), (), ("from", "until"), ("from", "until"), ("until",)]
-        columns.update(rng.choice(dates if self.pages else [*dates, ("from",)]))
-        group = rng.choice(("", "staff", "staff", "staff", "hotel"))
-        file = File(rng.choice(DIALECTS), columns, group, bool(group) and rng.random() < 0.5)
-        plates = rng.sample(self.plates, rng.randint(1, 4))
-        if rng.random() < 0.3 and (others := [it for it in self.plates if it not in plates]):
-            self.holders[plates[0]] = self.holders[rng.choice(others)]  # A holder changes car.
-        if not self.pages:
-            plates += rng.choices(plates, k=rng.choice((0, 0, 1, 2)))
-        rows = [file.draw_row(rng, it, self.holders[it], *self.dates()) for it in plates]
-        return file._replace(rows=tuple(rows))
-
     def import_file(self, _):
-        file, codes = self.draw_file(), None
-        if self.pages:
-            file, self.pages, codes = imported(self.pages, file)
-        route = self.rng.choice(ROUTES)
-        checked = CheckedImport(self.days, file, route, is_crowded=self.is_crowded)
-        if self.pages:
-            self.check_output(file, codes, checked.status, checked.dry_run)
-        checked.run(has_failures=self.rng.random() < 0.25)
+        rng = self.rng
+        names = self.some(group=0.3, holder=0.6, reason=0.2, permit=0.1, hours=0.1)
+        names.update(rng.choice([(), (), ("first", "end"), ("first", "end"), ("end",), ("first",)]))
+        dialect, group = rng.choice(DIALECTS), rng.choice(("", "staff", "staff", "staff", "hotel"))
+        plates = rng.sample(PLATES, rng.randint(1, 4))
+        plates += rng.choices(plates, k=rng.choice((0, 0, 1, 2)))
+        lines = [Line(it, rng.choice(dialect.cells), self.fields(it, names)) for it in plates]
+        file = File(dialect, group, bool(group) and rng.random() < 0.5, lines)
+        route = rng.choice(ROUTES)
+        print("  ", route, *file.job(self.node.texts).flags, *lines, sep="\n     ")
+        self.check.import_file(file, route, has_failures=rng.random() < 0.25)
 
     def export(self, _):
         group = self.rng.choice(("", "", "staff", "hotel"))
-        only = ["--group", group] if group and self.rng.random() < 0.5 else []
-        _, text, _ = self.node.run("list", "export", *only)
+        _, text, _ = self.node.run("list", "export")
         rows = list(csv.DictReader(text.splitlines()))
+        # An export says neither who owns a block, nor which tickets are bookings.
+        found = Counter(
+            (it["plate"], self.node.entry(it | {"block_source": ""})[:7]) for it in rows
+        )
+        assert found == Counter((k, it[:7]) for k, own in self.lot.listed.items() for it in own)
         allows_group = any((it["group"], it["access"]) == (group, "allow") for it in rows)
         if not (allows_group and all(it["group"] for it in rows)):  # The flag fills empty cells.
             group = ""
         if rows:
             job, route = Import(text, group or None, replace=bool(group)), self.rng.choice(ROUTES)
             print("  ", route, *job.flags, "\n", text)
-            assert check_changes_nothing(self.days, route, job) in ((0, []), (None, []))
+            assert self.check.changes_nothing(route, job) in ((0, []), (None, []))
 
-    # --- checks --------------------------------------------------------------------------
+    # --- time and cars -------------------------------------------------------------------
 
-    def check(self):
-        days, cells = self.days, self.days.cells()
-        for item in self.node.http("list")["items"]:
-            shown = {(it["group"], it["valid_from"]) for it in item.get("bookings", ())}
-            booked = {(group, days.stamp(first)) for group, first in days.bookings(item["plate"])}
-            assert booked <= shown, item["plate"]
-        for plate, page in self.pages.items():
-            expected = {day: (it.source, it.group, it.booking) for day, it in page.cells.items()}
-            assert {day: it[:3] for day, it in cells[plate].items()} == expected, plate
-            allowed = page.days_with(lambda it: not it.is_block)
-            assert days.gets_in(plate) == (days.today in allowed), plate
-            for day in range(days.today, days.today + 10):
-                assert days.has_access(plate, day) == (day in allowed), (plate, day)
+    def pass_time(self, _):
+        self.lot.hour += self.rng.choice((3, 8, 13, 24, 24))
+        self.node.go_to(self.lot.hour)
 
-    def check_output(self, file, codes, status, result):
-        if codes is None:
-            assert status == 2, "the file is not refused"
+    def share(self, plate):
+        """Sell one permit for two cars, and drive both."""
+        for car in (plate, self.rng.choice(PLATES)):
+            self.add(car, {"group": "staff", "permit": "P2", "end": self.lot.day + 4}, ["replace"])
+            self.drive(car)
+
+    def limit(self, _):
+        """Change the limit of a group, and drive its cars that are outside."""
+        lot, group = self.lot, self.rng.choice(("staff", "staff", "hotel"))
+        lot.limits[group] = limit = self.rng.choice((None, 0, 1, 1, 1, 2, 2))
+        self.node.ctl("set", "limit", str(limit).lower(), "--group", group.upper())
+        if limit is None:
+            del lot.limits[group]
+        for plate in PLATES:
+            if plate not in lot.inside and (ticket := lot.ticket(plate)) and ticket.group == group:
+                self.drive(plate)
+
+    def admit(self, _):
+        words, self.lot.visiting_hours = self.rng.choice(ADMISSIONS)
+        self.node.ctl("set", "admit", *words.split())
+
+    def pass_gate(self, verb, plate, **args):
+        print("  ", verb, plate)
+        self.node.box.stage.pass_ms(1_500)
+        return self.node.http(verb, plate=plate, **args)
+
+    def drive(self, plate):
+        lot, node = self.lot, self.node
+        if inside := [it for it in lot.spellings(plate) if it in lot.inside]:
+            self.pass_gate("exit", inside[0], gate=2)
+            lot.inside.remove(inside[0])
             return
-        lines = [n for n, it in enumerate(file.rows, 2) if codes.get(it.plate) == "stays_denied"]
-        assert status == (1 if lines else 0)
-        assert [it["line"] for it in result["failed"]] == lines
-        warnings = {it["code"]: it["text"] for it in result.get("remarks", ())}
-        for plate, code in codes.items():
-            assert (plate in warnings.get("blocks_stay", "")) == (code == "blocks_stay"), plate
+        answer, ticket = self.pass_gate("enter", plate, gate=1), lot.ticket(plate)
+        reason = answer["reason"]
+        assert reason == lot.decision(plate)
+        if reason == "ok":
+            assert (answer.get("group") or "") == ("" if lot.objection(plate) else ticket.group)
+        if reason == "group_full":
+            card = node.cars_at(1, node.box.lines())[0]
+            assert card["group"].lower() == ticket.group
+            assert card["limit"] == lot.limits[ticket.group]
+        if reason == "permit_in_use":
+            card = node.cars_at(1, node.box.lines())[0]
+            assert (card["permit"], card["used_by"]) == (ticket.permit, lot.sharing(plate)[0])
+        if reason == "ok" or (self.rng.random() < 0.4 and node.http("let_in", plate=plate, gate=1)):
+            lot.inside.append(plate)
+
+    def leave_unread(self, _):
+        """A car with a permit leaves unreadable. It has the permit until its stay is removed."""
+        lot = self.lot
+        if users := [it for it in lot.inside if lot.sharing(it)]:
+            self.pass_gate("exit", "NO_PLATE", gate=2)
+            for plate in PLATES[:3]:
+                if plate not in lot.inside and lot.sharing(plate):
+                    self.drive(plate)
+            self.pass_gate("remove", users[0])
+            lot.inside.remove(users[0])
+
+
+def _filled(given):
+    """Only with ``--merge`` does an empty value clear a field."""
+    return {name: it for name, it in given.items() if it not in ("", NO_END)}
 
 
 def play(kind, seed, folder):
     """One run. Its output is the story of a failure."""
     with ExitStack() as patches:
-        patches.enter_context(patch.object(import_rows, "IMPORT_ROWS_MAX", 2))
-        modules = (list_writes, known_conflicts, known_plan, known_removals)
-        for module, (name, limit) in product(modules, SMALL_LIMITS.items()):
+        # Small requests let an import fail halfway.
+        patches.enter_context(patch.object(list_import, "fits_request", lambda rows, _: rows < 3))
+        for module, (name, limit) in product((list_writes, known_plan), SMALL_LIMITS.items()):
             if kind == "crowded" and hasattr(module, name):
                 patches.enter_context(patch.object(module, name, limit))
         writers = Writers(kind, seed, folder)
-        days, rng = writers.days, writers.rng
+        lot, rng = writers.lot, writers.rng
         for job in rng.choices(list(JOBS), list(JOBS.values()), k=STEPS):
-            print(f"day {days.today} ({days.stamp(days.today)[:10]}): {job}")
-            with suppress(Intricate):
-                getattr(writers, job)(rng.choice(writers.plates))
-                writers.check()
+            plate = rng.choice(PLATES)
+            print(f"day {lot.day}, hour {lot.hour % 24}: {job} {plate} {lot.listed[plate]}")
+            getattr(writers, job)(plate)
+            writers.check.settle(lot.listed)
+            writers.check.figures()
+            if rng.random() < 0.25:
+                writers.check.readers(plate)
