@@ -26,7 +26,9 @@ def lot_with(*names: str, **rules: str | int) -> list[Box]:
 
 
 def put(box: Box, plate: str, terms: Terms = NO_TERMS, **fields: object) -> Change:
-    return box.ask(ListPlate(ListRow(1, plate, terms=terms)._replace(**fields)), Change)
+    """Give the plate this ticket, or this block, in the place of its others."""
+    row = ListRow(1, plate, terms=terms)._replace(**fields)
+    return box.ask(ListPlate(row, replaces_all=True), Change)
 
 
 def enter(box: Box, plate: str, gate: int | None = None, request: bytes | None = None) -> Decision:

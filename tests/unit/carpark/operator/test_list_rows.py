@@ -43,10 +43,17 @@ def test_rows_exchange_exactly_their_entries_and_only_once(desk, before, dropped
     assert (again["accepted"], again["failed"], desk.entries()) == (0, [], after)
 
 
-def test_the_rows_of_a_plate_fail_together_if_their_entry_was_changed_meanwhile(desk):
-    done = exchange(desk.store("a ..9 holder=Ann"), "a ..9", "a ..20")
-    assert [it["reason"] for it in done["failed"]] == [ENTRY_CHANGED] * 2
-    assert (done["accepted"], desk.entries()) == (0, "a ..9 holder=Ann")
+@pytest.mark.parametrize("added", ["a ..20", ""])
+def test_the_rows_of_a_plate_fail_if_their_entry_was_changed_meanwhile(desk, added):
+    done = exchange(desk.store("a ..9 holder=Ann"), "a ..9", added)
+    assert {it["reason"] for it in done["failed"]} == {ENTRY_CHANGED}
+    assert (done["accepted"], done["skipped"], desk.entries()) == (0, 0, "a ..9 holder=Ann")
+
+
+def test_a_plain_row_with_the_end_of_a_future_ticket_applies_at_once(desk):
+    row = {"plate": PLATE, "group": "a", "until": desk.dated("@30")}
+    desk.store("a 20..30").node.http("list_rows", rows=[row])
+    assert desk.entries() == "a ..30, a 20..30"
 
 
 @table("before added cancelled after", """
