@@ -38,7 +38,7 @@ class Checks:
             ordered = sorted(entries, key=lambda it: (it not in shown, it.is_ordinary))
             has_given_way = self.is_crowded and not (shown or unexpired(entries, lot.day))
             assert has_given_way or Counter(shown) == Counter(kept(ordered, lot.day)), plate
-            lot.listed[plate] = shown
+            lot.listed[plate] = [entries[entries.index(it)] for it in shown]
         assert not self._exceeds_limits(listed)
 
     def _exceeds_limits(self, listed):
@@ -104,14 +104,19 @@ class Checks:
         assert dry_run, "the file is refused"
         if self.is_crowded and len(events) > sum(map(len, before.values())) and result[1]:
             # Expired entries that `list` no longer shows count towards the limit of the node.
-            lot.listed = self._whole_plates(before, after)
+            done = self._whole_plates(before, after)
+            self.settle({k: [it for it in after[k] + before[k] if it in done[k]] for k in done})
             return
         assert result == ((status, dry_run["failed"]) if route == "command" else (None, []))
         assert {file.lines[it["line"] - 2].plate for it in dry_run["failed"]} == failed
         self.settle(after)
+        if any(after[it.plate] and not lot.listed[it.plate] for it in file.lines):
+            return  # A node spares only the expired plates of one request when it makes room.
         changes = {it["plate"]: list(map(node.entry, it["after"])) for it in dry_run["changes"]}
         assert _sets(before | changes) == _sets(lot.listed), "the dry run has predicted otherwise"
-        if not room.get("unfit"):  # Otherwise the import may have made room for a second one.
+        if room.get("unfit") or room.get("may_remove") is False:
+            return  # The import may have made room for a second one.
+        if not file.may_revive(before, lot.day):
             self.changes_nothing(route, job)
             if start:
                 self._fail_each_request(start, requests, route, job, before)

@@ -72,6 +72,13 @@ class File(NamedTuple):
             return self.imported(listed, day, unfit, may_remove=False)
         return after, failed
 
+    def may_revive(self, listed, day):
+        """Whether several rows take their end from an expired ticket. The plate keeps only one of
+        the results, so the next import adds a ticket for the other row."""
+        plates = [it.plate for it in self.lines if "end" not in it.cells]
+        repeated = {it for it in plates if plates.count(it) > 1}
+        return any(it.end <= day for plate in repeated for it in model.tickets(listed[plate]))
+
     @property
     def _owner(self):
         return f"file:{self.group}/{self.dialect.column}"

@@ -6,7 +6,8 @@ Dates are numbers of days, and an end is the first day without the entry. A rule
 of one plate and returns the new ones. ``given`` has the fields of `Entry` that a write mentions.
 """
 
-from typing import NamedTuple
+import copy
+from dataclasses import dataclass, field
 
 NO_START, NO_END = 0, 999
 PERSON = "person"
@@ -18,7 +19,8 @@ class Refused(Exception):
     """The write changes nothing, and fails."""
 
 
-class Entry(NamedTuple):
+@dataclass(frozen=True, order=True)
+class Entry:
     """Rule 1."""
 
     first: int = NO_START
@@ -31,6 +33,11 @@ class Entry(NamedTuple):
     owner: str | None = None
     """Who has set this block. None in a ticket."""
     is_booking: bool = False
+    asked: tuple[int, int] | None = field(default=None, compare=False)
+    """The dates that a booking has asked for. They stay when somebody else edits it."""
+
+    def having(self, **fields):
+        return copy.replace(self, **fields)
 
     @property
     def is_ordinary(self):
@@ -43,16 +50,17 @@ class Entry(NamedTuple):
         return self.runs(hour // 24) and hour % 24 in HOURS[self.hours]
 
     def edited(self, given):
-        """A booking stays one, unless it gets more time or another group."""
-        new = self._replace(**given)
+        """A booking stays one, unless it gets another group or more time than it asked for."""
+        new = self.having(**given)
         if new.first >= new.end:
             raise Refused
-        is_within = new.group == self.group and self.first <= new.first and new.end <= self.end
-        return new._replace(is_booking=self.is_booking and is_within)
+        first, end = self.asked or (NO_END, NO_END)
+        is_booking = new.group == self.group and first <= new.first and new.end <= end
+        return new if is_booking else new.having(is_booking=False, asked=None)
 
 
-CLEARED = dict(zip(Entry._fields[:7], Entry(), strict=False))
-"""The fields that a write can give, each without a value."""
+CLEARED = {"first": NO_START, "end": NO_END}
+CLEARED |= dict.fromkeys(("group", "holder", "reason", "permit", "hours"), "")
 
 
 def tickets(entries):
@@ -161,7 +169,8 @@ def _changed(named, day, given):
     longer = [it for it in begun if it.end > end]
     renewals = []
     for it in sorted(it for it in without(own, begun) if not it.is_booking):
-        if any(it.first <= old.end and it[2:] == old[2:] for old in longer + renewals):
+        earlier = (old for old in longer + renewals if it.first <= old.end)
+        if it in (old.having(first=it.first, end=it.end) for old in earlier):
             renewals.append(it)
     moved = longer or [min(begun, key=lambda it: (-it.end, not it.runs(day), rank(it)))]
     spared = [it.edited(given | {"end": it.end}) for it in without(named, moved + renewals)]
@@ -169,8 +178,8 @@ def _changed(named, day, given):
 
 
 def _added(pool, day, given, *, merge):
-    old = present_or_last(pool, day, given)._replace(is_booking=False)
-    return (old if merge else old._replace(first=NO_START, end=NO_END)).edited(given)
+    old = present_or_last(pool, day, given).having(is_booking=False, asked=None)
+    return (old if merge else old.having(first=NO_START, end=NO_END)).edited(given)
 
 
 def _block_for(entries, day, given):
@@ -200,12 +209,14 @@ def lifted(entries, _, given):
 
 
 def cancel(entries, group, first):
-    return [it for it in entries if it.owner or (it.first, it.group) != (first, group)]
+    own = [it for it in tickets(entries) if it.group == group]
+    return without(entries, [it for it in own if (it.asked[0] if it.asked else it.first) == first])
 
 
 def book(entries, day, given, old_first):
     rest = cancel(cancel(entries, given["group"], old_first), given["group"], given["first"])
-    return rest + unexpired([Entry(**given, is_booking=True)], day)
+    booking = Entry(**given, is_booking=True, asked=(given["first"], given.get("end", NO_END)))
+    return rest + unexpired([booking], day)
 
 
 # --- imports -----------------------------------------------------------------------------
@@ -217,7 +228,7 @@ def import_tickets(entries, day, rows, *, group, replace):
     for given in (it for index, it in enumerate(rows) if it not in rows[:index]):
         is_whole = "group" in given and not given.keys().isdisjoint({"first", "end"})
         pool = free if is_whole else _pool(free, day, given, regroups=given.get("group") != group)
-        if same := [it for it in pool if it._replace(**given) == it]:
+        if same := [it for it in pool if it.having(**given) == it]:
             written.append(same[0] if is_whole else present_or_last(same, day, given))
             free.remove(written[-1])
         else:
@@ -265,7 +276,7 @@ def import_rows(entries, day, allowing, blocking, *, owner, **flags):
     for row in blocking:
         given = _facts(own, row, "holder", "group", "permit", "reason") | row
         dates = {"first": NO_START, "end": NO_END}
-        if all(it._replace(**dates | given) != it for it in after):
+        if all(it.having(**dates | given) != it for it in after):
             after.append(_block_for(after, day, given).edited(given))
     return after
 

@@ -17,17 +17,17 @@ from parkingd.cli.commands import list_import
 from parkingd.formats.lists import known_plan
 from tests.sim.models import list_reference as model
 from tests.sim.models.list_checks import SMALL_LIMITS, Checks
-from tests.sim.models.list_files import DIALECTS, File, Line
+from tests.sim.models.list_files import DIALECTS, PLAIN, File, Line
 from tests.sim.models.list_imports import ROUTES, Import
 from tests.sim.models.list_node import ENTRANCES, FIRST_DAY, ListNode
-from tests.sim.models.list_reference import NO_END, NO_START, REGION_MARK
+from tests.sim.models.list_reference import NO_END, NO_START, PERSON, REGION_MARK
 from tests.support.ruled_lots import lot_with
 
 KINDS = ("roomy", "crowded")
 STEPS = 100
 JOBS = {"sell": 12, "block": 3, "unblock": 3, "remove": 2, "move": 1, "book": 3, "cancel": 1}
-JOBS |= {"import_file": 7, "export": 1, "pass_time": 4}
-JOBS |= {"drive": 9, "share": 1, "limit": 2, "admit": 1, "leave_unread": 1}
+JOBS |= {"import_file": 7, "change_car": 1, "export": 1, "pass_time": 4}
+JOBS |= {"drive": 9, "share": 2, "limit": 2, "admit": 1, "leave_unread": 1}
 
 PLATES = ("KAPI314", "MUXY907", "HDRT2265", "WOBN581", f"WOBN581{REGION_MARK}D")
 FIELDS = {
@@ -156,19 +156,29 @@ class Writers:
         plates += rng.choices(plates, k=rng.choice((0, 0, 1, 2)))
         lines = [Line(it, rng.choice(dialect.cells), self.fields(it, names)) for it in plates]
         file = File(dialect, group, bool(group) and rng.random() < 0.5, lines)
-        route = rng.choice(ROUTES)
-        print("  ", route, *file.job(self.node.texts).flags, *lines, sep="\n     ")
-        self.check.import_file(file, route, has_failures=rng.random() < 0.25)
+        self.send(file, has_failures=rng.random() < 0.15)
+
+    def change_car(self, plate):
+        """A holder's new plate takes the place of the old one in the group's file."""
+        self.add(plate, {"group": "staff", "holder": "Moving Ltd"}, ["replace"])
+        plates = self.rng.sample(model.without(PLATES, [plate]), 3)
+        holders = ("Example Ltd", "Sample Ltd", "Moving Ltd")
+        lines = [Line(k, "", {"holder": it}) for k, it in zip(plates, holders, strict=True)]
+        self.send(File(PLAIN, "staff", replace=True, lines=lines), has_failures=True)
+
+    def send(self, file, *, has_failures):
+        route = self.rng.choice(ROUTES)
+        print("  ", route, *file.job(self.node.texts).flags, *file.lines, sep="\n     ")
+        self.check.import_file(file, route, has_failures=has_failures)
 
     def export(self, _):
         group = self.rng.choice(("", "", "staff", "hotel"))
         _, text, _ = self.node.run("list", "export")
         rows = list(csv.DictReader(text.splitlines()))
-        # An export says neither who owns a block, nor which tickets are bookings.
-        found = Counter(
-            (it["plate"], self.node.entry(it | {"block_source": ""})[:7]) for it in rows
-        )
-        assert found == Counter((k, it[:7]) for k, own in self.lot.listed.items() for it in own)
+        for plate, entries in self.lot.listed.items():
+            own = (it | {"block_source": PERSON} for it in rows if it["plate"] == plate)
+            plain = (it.having(owner=it.owner and PERSON, is_booking=False) for it in entries)
+            assert Counter(map(self.node.entry, own)) == Counter(plain)
         allows_group = any((it["group"], it["access"]) == (group, "allow") for it in rows)
         if not (allows_group and all(it["group"] for it in rows)):  # The flag fills empty cells.
             group = ""
@@ -186,7 +196,8 @@ class Writers:
     def share(self, plate):
         """Sell one permit for two cars, and drive both."""
         for car in (plate, self.rng.choice(PLATES)):
-            self.add(car, {"group": "staff", "permit": "P2", "end": self.lot.day + 4}, ["replace"])
+            given = {"group": "staff", "permit": "P2", "end": self.lot.day + 4}
+            self.add(car, given | _filled(self.fields(car, {"hours"})), ["replace"])
             self.drive(car)
 
     def limit(self, _):
