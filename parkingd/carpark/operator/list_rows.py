@@ -111,7 +111,7 @@ def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) 
     present = {_shown(it) for it in kept}
     new = [it for it in added if _shown(it.ticket) not in present]
     starts = {it.start for it in old}
-    new.sort(key=lambda it: it.ticket.start not in starts)
+    new.sort(key=lambda it: (not it.is_booking, it.ticket.start not in starts))
     return kept + [_successor(it, old) for it in new]
 
 
