@@ -7,6 +7,7 @@ after each part.
 
 import json
 import lzma
+import os
 import sys
 from pathlib import Path
 from random import Random
@@ -23,7 +24,8 @@ from tests.sim.stored_lists.histories import (
 )
 from tests.system.upgrade.release import unpack
 
-RECORDING = Path(__file__).with_name("0.8.0.json.xz")
+RECORDING = Path(os.environ.get("STORED_LISTS", Path(__file__).with_name("0.8.0.json.xz")))
+"""The variable names another recording, for this program and for the tests."""
 SEEDS = 450
 
 

@@ -114,7 +114,7 @@ def test_the_later_booking_of_a_group_has_the_shared_time_until_it_is_cancelled(
 
 
 def test_a_new_ticket_clips_a_booking(a):
-    a.book(1, 8)
+    assert a.book(1, 8).warnings == ()
     a.add(3, 5, group="season")
     assert a.days() == "hhsshhh.."
 
