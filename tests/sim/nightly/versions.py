@@ -64,7 +64,9 @@ class Version:
         for steps in self._steps_by_night:
             _, _, *commands, imported = (next(results) for _ in steps)
             by_hand = len(commands) - len(OTHER_DATES)
-            errors = [text for status, text in commands[:by_hand] if status]
+            # `list unblock` fails if a file has lifted the block, and the judge reports that.
+            results_by_hand = zip(steps[2 : 2 + by_hand], commands, strict=False)
+            errors = [it for (_, words), it in results_by_hand if it[0] and "unblock" not in words]
             assert not errors, errors
             outcomes.append(Outcome(*imported, commands[by_hand:]))
         return outcomes
