@@ -9,7 +9,7 @@ from parkingd.core.cars.key_entries import KeyEntries, ticket_of
 from parkingd.core.cars.rights import decide, next_change
 from parkingd.core.cars.tickets import Ticket, uncovered
 from parkingd.core.events.records import Listed
-from parkingd.core.events.terms import NO_TERMS, Booking
+from parkingd.core.events.terms import Booking
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.state.lot_state import LotState
@@ -70,7 +70,7 @@ def page(state: LotState, views: Iterable[KeyEntries], now_ms: int) -> PlateList
             if found := list(_bookings(tickets, now_ms)):
                 bookings.append((len(rows), *found))
         for it in timelines.first_entries(len(rows), tickets, now_ms):
-            if it.terms != NO_TERMS:
+            if it.from_ms is not None or it.days or it.hours or it.permit:
                 terms.append((len(rows), it.from_ms, it.days, it.hours, it.zone, it.permit))
             if it.holder:
                 holders.append((len(rows), it.holder))
@@ -98,10 +98,10 @@ def plate_entries(views: Sequence[KeyEntries], key: str, now_ms: int) -> tuple[P
 
 def _of_group(views: Sequence[KeyEntries], group: str, now_ms: int) -> list[KeyEntries]:
     """Those with an entry of this group, or with any: a plate may be removed between pages."""
+    if not group:
+        return [it for it in views if it.stored]
     return [
-        view
-        for view in views
-        if any(not group or is_same_group(it.group, group) for it in view.tickets(now_ms))
+        it for it in views if any(is_same_group(each.group, group) for each in it.tickets(now_ms))
     ]
 
 

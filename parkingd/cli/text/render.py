@@ -269,7 +269,7 @@ def _list_table(
 def _table_items(document: Document) -> list[Document]:
     items = list(_items(document))
     if document["kind"] == "PlateList":
-        return [{"plate": it["plate"]} | period for it in items for period in (it, *it["later"])]
+        return [{"plate": it["plate"]} | entry for it in items for entry in (it, *it["later"])]
     return list(map(_with_mode_note, items)) if document["kind"] == "SettingList" else items
 
 

@@ -18,7 +18,7 @@ from parkingd.formats.lists.records import BadRow, Record, Records
 from parkingd.protocol.values.limits import LISTED_MAX
 
 ROWS_MAX: Final = 3 * LISTED_MAX
-"""The maximum number of rows in a file. A full list has two periods for each plate, and a file may
+"""The maximum number of rows in a file. A full list has two entries for each plate, and a file may
 also have rows to leave out."""
 
 _DIGIT: Final = re.compile(r"\d")

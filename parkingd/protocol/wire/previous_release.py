@@ -425,6 +425,8 @@ class ListedTimelines:
         A plate has one row, in which each entry has the dates on which it decides. If days and
         hours make that impossible, each entry gets a row. The blocks then come last, because an
         import of that version sees only the last row."""
+        if len(entries) == 1 and not entries[0].block_source:
+            return entries
         timelines = [entries[:1]]
         if len(entries) > 1 and (running := [it for it in entries if it.end > now_ms]):
             running.sort(key=_strength)
