@@ -826,9 +826,8 @@ class SettingChange:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlateEntry:
-    """A ticket or a block of a known plate."""
+    """An entry in the response to a change of its plate."""
 
-    plate: str
     access: str
     until: datetime | None
     group: str
@@ -841,7 +840,8 @@ class PlateEntry:
     holder: str
     block_source: str | None = None
     is_booking: bool | None = None
-    decides: bool = False
+    plate: str
+    decides: bool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -86,8 +86,9 @@ def plate_entries(views: Sequence[KeyEntries], key: str, now_ms: int) -> tuple[P
     deciding = decide(views, key, now_ms).in_effect
     found = [
         PlateEntry(
-            view.key, _access(it), it.until_ms, it.group, it.reason, it.from_ms, it.days, it.hours,
-            it.zone, it.permit, it.holder, it.block_source, is_booking=it.booked is not None,
+            _access(it), it.until_ms, it.group, it.reason, it.from_ms, it.days, it.hours, it.zone,
+            it.permit, it.holder, view.key,
+            block_source=it.block_source, is_booking=it.booked is not None,
             decides=index == 0 and deciding is not None and deciding.plate == view.key,
         )
         for view in views

@@ -241,7 +241,7 @@ _EVERYDAY: Final = {
             "list add ABC123 --group season --until 2026-12-31",
             "list add 'KA 12 AB 3456' --deny --reason 'unpaid since May'",
             "list add ABC123 --from 2027-01-01 --days mon-fri --hours 7-19 --permit P17",
-            "list add ABC123 --holder 'Example Ltd'",
+            "list add ABC123 --merge --holder 'Example Ltd'",
             "list add ABC123 --from 2027-06-05 --until 2027-06-05 --days sat",
             "list add ABC123 --from 2027-06-05 --until 2027-06-07 --only-group hotel",
             "list --ending 30d",

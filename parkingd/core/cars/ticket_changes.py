@@ -162,10 +162,8 @@ def imported(
         if not named:
             written.append(_new_entry(entries, pool, _with_kept_dates(row, pool), now_ms))
             continue
-        if (
-            len(changing) > 1 and row.ticket.end > now_ms
-        ):  # The other rows may mean the other tickets.
-            named = named[:1]
+        if len(changing) > 1 and row.ticket.end > now_ms:
+            named = named[:1]  # The other rows may mean the other tickets.
         if any(_is_taken_over(it, row, now_ms) for it in named):
             raise ValueError(OTHER_GROUP)
         if _cuts_two_groups(named, row, now_ms):
@@ -326,6 +324,5 @@ def _is_other_ticket(row: Row) -> bool:
 def _is_taken_over(ticket: Ticket, row: Row, now_ms: int) -> bool:
     """Whether the row would give an unexpired ticket both another group and an earlier end."""
     is_shorter = max(row.ticket.end, now_ms) < ticket.end
-    return (
-        _is_other_ticket(row) and is_shorter and not is_same_group(ticket.group, row.ticket.group)
-    )
+    is_regrouped = not is_same_group(ticket.group, row.ticket.group)
+    return _is_other_ticket(row) and is_shorter and is_regrouped

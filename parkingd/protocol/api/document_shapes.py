@@ -5,12 +5,12 @@ itself; and the results of procedures. No code creates instances of these classe
 `outcomes` they are the source of the OpenAPI document and of the classes of the Python client.
 """
 
-from dataclasses import field
 from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
 from parkingd.protocol.api.list_table import ListTable
+from parkingd.protocol.api.outcomes import LaterPeriod
 from parkingd.protocol.values.frozen import frozen
 
 
@@ -63,25 +63,6 @@ class UnmatchedExit:
     node: str
     dot: HexDot
     alike: tuple[Stay, ...]
-
-
-@frozen
-class LaterPeriod:
-    """A ticket or a block of a known plate."""
-
-    access: str
-    until: WallMs | None
-    group: str
-    reason: str
-    valid_from: WallMs | None
-    days: str
-    hours: str
-    zone: str
-    permit: str
-    holder: str
-    block_source: Omitted[str] = field(default=None, kw_only=True)
-    """As in `ListedPlate`."""
-    is_booking: Omitted[bool] = field(default=None, kw_only=True)
 
 
 @frozen
