@@ -74,7 +74,8 @@ def test_a_new_note_on_one_entry_changes_no_decision(is_beside_old):
         replica, now_ms = opened(stored, is_beside_old=is_beside_old), stored["now_ms"]
         for entry in replica.state.plate_list.tickets(KEYS[0], now_ms)[:1]:
             values = [1, KEYS[0], *entry.known_values, [], entry.block_source]
-            rows = [[*values, "drop"], [*values[:5], "note", *values[6:], "add"]]
+            added = [*values[:5], "note", *values[6:], "add", entry.booked is not None]
+            rows = [[*values, "drop"], added]
             replica.ask("list_rows", {"rows": rows}, now_ms)
             edit_count += len(replica.events) > len(stored["events"])
         for key, at_ms, decision in expected(stored, now_ms):
