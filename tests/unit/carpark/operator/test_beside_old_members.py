@@ -113,6 +113,31 @@ def test_the_later_booking_of_a_group_has_the_shared_time_until_it_is_cancelled(
     assert a.days(field="holder") == "eeeeeeess"
 
 
+def test_a_cancelled_booking_returns_only_the_time_that_its_group_has_asked_for(a):
+    a.book(3, 8, holder="later")
+    a.book(1, 5, holder="earlier")
+    a.book(6, 10, "spa", holder="spa")
+    a.cancel(3)
+    assert a.days(field="holder") == "eeee...ss"
+
+
+def test_a_booking_regains_no_time_from_an_edit_or_from_a_removed_ticket(a):
+    a.add(7, 9, group="hotel", holder="ticket")
+    a.book(1, 10, holder="booking")
+    a.remove(7)
+    assert a.days(field="holder") == "bbbbbb..b"
+    a.add(None, 3, period_ms=a.ms(1))
+    assert a.days(field="holder") == "bb......b"
+
+
+def test_a_block_that_applies_at_all_hours_may_overlap_other_blocks(a):
+    a.add(None, None, access="deny", reason="weekly", hours="1-2", zone="UTC UTC0")
+    a.add(2, 6, access="deny", reason="long")
+    a.add(3, 4, access="deny", reason="short")
+    a.add(5, 8, access="deny", reason="later")
+    assert a.days() == ".XXXXXX.."
+
+
 def test_a_new_ticket_clips_a_booking(a):
     assert a.book(1, 8).warnings == ()
     a.add(3, 5, group="season")
@@ -191,3 +216,10 @@ def test_an_old_client_gets_a_row_for_each_entry_if_hours_overlap():
     a.add(2, 20, access="deny", **WEEKDAYS)
     assert rows_for_an_old_client(a) == [[(False, None, 8)], [(True, 2, 20)]]
     assert len(items(a.box)) == 1
+
+
+def test_an_old_client_gets_one_row_if_the_entries_with_hours_overlap_nothing():
+    (a,) = map(Diary, lot_with("a"))
+    a.add(None, 8, group="season", **WEEKDAYS)
+    a.add(8, 20)
+    assert rows_for_an_old_client(a) == [[(False, None, 8), (False, 8, 20)]]
