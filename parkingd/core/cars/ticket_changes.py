@@ -18,6 +18,7 @@ from parkingd.core.remarks import Coded
 NEVER_VALID: Final = Coded("the entry would expire before it begins", "never_valid")
 NO_SUCH_ENTRY: Final = Coded("the plate has no such entry", "no_such_entry")
 SEVERAL_ENTRIES: Final = Coded("the request may mean several entries", "several_entries")
+SEVERAL_BLOCKS: Final = Coded("the request may mean several blocks", "several_blocks")
 TICKET_AND_BLOCK: Final = Coded("this start names both a ticket and a block", "ticket_and_block")
 ONLY_BLOCKED: Final = Coded("the plate has a block, and no ticket to change", "only_blocked")
 OTHER_GROUP: Final = Coded(
@@ -75,7 +76,9 @@ def added(
         # Otherwise a note for a guest would give the guest an endless ticket.
         pool = _deciding_first([it for it in entries if it.booked], row, now_ms)
     named = [it for it in pool if _names(row, it, now_ms)]
-    if not replaces and (len(named) > 1 if new.is_denied else _cuts_two_groups(named, row, now_ms)):
+    if not replaces and new.is_denied and len(named) > 1:
+        raise ValueError(SEVERAL_BLOCKS)
+    if not replaces and _cuts_two_groups(named, row, now_ms):
         raise ValueError(SEVERAL_ENTRIES)
     if named:
         return _changed(entries, named, row)

@@ -99,7 +99,7 @@ class ListedPlate:
     """A permit of several plates, of which one may be inside."""
     holder: str = ""
     block_source: Omitted[str] = None
-    """Who owns a block: ``person``, or ``file:`` and the group and column of an import. A block of
+    """The owner of a block: ``person``, or ``file:`` with an import's group and column. A block of
     an earlier version has ``explicit``, ``word`` or none."""
     is_booking: Omitted[bool] = None
     later: tuple[LaterPeriod, ...] = ()

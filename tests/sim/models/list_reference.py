@@ -31,7 +31,7 @@ class Entry:
     permit: str = ""
     hours: str = ""
     owner: str | None = None
-    """Who has set this block. None in a ticket."""
+    """The owner of this block. A ticket has none."""
     is_booking: bool = False
     asked: tuple[int, int] | None = field(default=None, compare=False)
     """The dates that a booking has asked for. They stay when somebody else edits it."""

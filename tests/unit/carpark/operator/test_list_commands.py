@@ -189,7 +189,7 @@ def test_unblock_lifts_all_blocks_of_the_car_or_that_of_a_start(desk, before, co
     a 9..20 | add --merge ..5 | would expire before it begins
     a ..9 | add --merge 9.. | would expire before it begins
     block | add --merge --holder Ann | no ticket to change
-    block ..5, block ..9 | add --merge --deny --reason x | may mean several
+    block ..5, block ..9 | add --merge --deny --reason x | may mean several blocks
     a, block | remove -1.. | both a ticket and a block
     a 3..5, block 3..5 | remove 3.. | both a ticket and a block
     a, b | remove -1.. | may mean several
@@ -197,7 +197,7 @@ def test_unblock_lifts_all_blocks_of_the_car_or_that_of_a_start(desk, before, co
     a | remove 5.. | no such entry
     a, block b | remove --group b | no such entry
     | remove | KA314 is not on the list
-    a | unblock | a block of KA314 is not on the list
+    a | unblock | KA314 has no block
     a -5..9, block | unblock -5.. | no such entry
     a region=D, a region=F | move M77 | listed with several regions
     a | move KA314 | on the list already
@@ -206,6 +206,29 @@ def test_unblock_lifts_all_blocks_of_the_car_or_that_of_a_start(desk, before, co
 """)  # fmt: skip
 def test_a_command_that_names_nothing_or_too_much_is_refused(desk, before, command, reason):
     assert reason in desk.store(before).refusal(command)
+
+
+@table("before refused advice command after", """
+    a ..9, b ..20 | add ..5 | its group | add ..5 --group b | b ..5, a ..9
+    .., b | remove -1.. | its group | remove -1.. --group '' | b
+    a -5.., a -3..9, b | remove -1.. | its exact start | remove -3.. | b, a -5..
+    block ..5, block ..9 | add --merge --deny ..7 | --deny --replace | add --deny --replace ..7
+        | block ..7
+    block ..9, block -2..5 | add --merge --deny ..7 | its exact start | add --merge --deny -2..7
+        | block ..9, block -2..7
+    block source=file:/x | add --merge --holder Ann | omit --merge and give its end
+        | add --holder Ann ..9 | ..9 holder=Ann, block source=file:/x
+    block ..9 | add --merge --reason x | a person's block | add --merge --deny --reason x
+        | block ..9 reason=x
+    a 3..5, block 3..5, block 9.. | remove 3.. | with --from one | unblock 3.. | a 3..5, block 9..
+    a 3..5, block 3..5, a 9.. | remove 3.. | add --group | remove 3.. --group a | block 3..5, a 9..
+    a 9..20 | add --merge ..5 | an earlier start | add --merge -1..5 | a -1..5, a 9..20
+""")  # fmt: skip
+def test_the_advice_of_a_refusal_leads_to_the_meant_entries(
+    desk, before, refused, advice, command, after
+):
+    assert advice in desk.store(before).do(refused)["hint"]
+    assert desk.after(command) == after
 
 
 @table(CHANGE, """

@@ -93,6 +93,8 @@ def test_the_outlook_is_a_cars_state_and_its_next_change(desk, entries, state, d
         | KA314 is known, with the permit P (one car at a time); a block denies the car now | deny
     block region=D | add --deny --reason x | KA314 is denied | deny
     | add --days sat --zone UTC | KA314 is known, sat (UTC) |
+    a ..9 | add -9..-5 | nothing was changed | allow a
+    a | add --group a | KA314 is known, of the group a | allow a
     a, block | unblock | removed 1 block (without an end) | allow a
     a, b -3.. | remove -3.. | removed 1 ticket (of the group b) | allow a
     a, b, block | remove | removed 2 tickets and 1 block; KA314 is not on the list any more |

@@ -30,6 +30,8 @@ def test_a_row_is_a_merging_add_of_its_cells(desk, before, command, after):
     a -5..9 | import from,until/@-5,@-1/@9,@20 --group a | a 9..20
     a ..9 | import from,until/,@-5/@9,@20 --group a | a ..9, a 9..20
     a ..9 | import until/@-5/@-1 | a ..-1
+    a ..9 | import from,until/@9,@20/,@5 | a ..5, a 9..20
+    a 9..20 | import from,until/@-9,@-1 --group a | a 9..20
 """)  # fmt: skip
 def test_rows_name_one_ticket_each_and_a_repetition_changes_nothing(desk, before, command, after):
     assert desk.store(before).after(command) == after
@@ -74,11 +76,17 @@ def test_a_row_regroups_a_ticket_unless_it_is_in_the_files_group(desk, before, c
     assert desk.store(before).after(command) == after
 
 
+def test_a_row_that_would_take_over_a_ticket_adds_one_with_the_advised_flag(desk):
+    assert "--group" in desk.store("a ..30").refusal("import group,until/b,@5")
+    assert desk.after("import group,until/b,@5 --group b") == "b ..5, a ..30"
+
+
 @table("before command reason", """
     a ..30 | import group,until/b,@5 | would shorten a ticket of another group
     a ..30 | import from,until,group/,@5,b/@40,@50,b | would shorten a ticket of another group
     a ..30, b ..20 | import until/@5 | may mean several
     a 9..20 | import until/@5 | would expire before it begins
+    a 9..20 | import until/@-1 | would expire before it begins
 """)  # fmt: skip
 def test_the_rows_of_a_plate_fail_if_one_may_cut_the_wrong_ticket(desk, before, command, reason):
     assert reason in desk.store(before).refusal(command)
@@ -162,6 +170,7 @@ def test_an_older_block_goes_to_the_file_that_may_have_set_it(desk, before, comm
         | a ..9, block 3..5, b 20..30
     a ..9, a 20..30 | import until/@9 --group a --replace | a ..9, a 20..30
     booking a 3..5 | import from,until/@7,@9 --group a --replace | a 7..9
+    a 3..5 holder=Ann | import from,until/@7,@9 --group a --replace | a 7..9 holder=Ann
     a 4..6 | import from,until/,@0 --group a --replace | a ..0
 """)  # fmt: skip
 def test_replace_removes_unnamed_tickets_only_if_the_file_has_starts(desk, before, command, after):
