@@ -155,7 +155,9 @@ def imported(
             free.remove(old)
             written.append(old)
     last_end_ms = max((it.ticket.end for it in rows if not it.ticket.is_denied), default=0)
-    for row in sorted(changing, key=lambda it: it.ticket.end <= now_ms):
+    # The rows choose their tickets in the order of their dates, whatever their order in the file.
+    changing.sort(key=lambda it: (it.ticket.end <= now_ms, it.ticket.start, it.ticket.end))
+    for row in changing:
         pool = _pool(entries, row, now_ms)
         # The file may also list the holder's earlier tickets, which must not end the present one.
         is_history = row.ticket.end <= now_ms and row.ticket.end < last_end_ms

@@ -234,6 +234,7 @@ def import_tickets(entries, day, rows, *, group, replace):
         else:
             changing.append(given)
     last_end = max((it.get("end", NO_END) for it in rows), default=0)
+    changing.sort(key=lambda it: (it.get("first", NO_START), it.get("end", NO_END)))
     for given in sorted(changing, key=lambda it: it.get("end", NO_END) <= day):
         pool = _pool(entries, day, given, regroups=given.get("group") != group)
         named = _named_by_row([it for it in pool if it in free], day, given, last_end)

@@ -1,5 +1,7 @@
 """What the rows of a file do to one plate (docs/reference/lists.md), in `list_desk`'s notation."""
 
+import pytest
+
 from tests.support.list_desk import remarks, table
 
 CHANGE = "before command after"
@@ -30,11 +32,23 @@ def test_a_row_is_a_merging_add_of_its_cells(desk, before, command, after):
     a -5..9 | import from,until/@-5,@-1/@9,@20 --group a | a 9..20
     a ..9 | import from,until/,@-5/@9,@20 --group a | a ..9, a 9..20
     a ..9 | import until/@-5/@-1 | a ..-1
-    a ..9 | import from,until/@9,@20/,@5 | a ..5, a 9..20
     a 9..20 | import from,until/@-9,@-1 --group a | a 9..20
 """)  # fmt: skip
 def test_rows_name_one_ticket_each_and_a_repetition_changes_nothing(desk, before, command, after):
     assert desk.store(before).after(command) == after
+
+
+@pytest.mark.parametrize("step", [1, -1], ids=["forwards", "backwards"])
+@table("before header rows after", """
+    | from,until | ,@5/@9,@20 | ..5, 9..20
+    a ..9, a 9..20 | until | @5/@30 | a ..5, a 9..30
+    a -2..3, a 9.. | from,until | @-2,@6/,@4 | a ..4, a -2..6, a 9..
+    a -9..3, a -5..4 | from,until,group | @-5,@6,a/@-7,@5,a | a -7..5, a -5..6
+    a -9..3, a -5..4 | from,until,group | @-9,@6,a/@-7,@5,a | a -9..6, a -7..5
+""")  # fmt: skip
+def test_the_order_of_a_plates_rows_does_not_matter(desk, before, header, rows, after, step):
+    lines = "/".join([header, *rows.split("/")[::step]])
+    assert desk.store(before).after(f"import {lines}") == after
 
 
 @table(CHANGE, """
