@@ -116,8 +116,9 @@ def test_the_preview_of_a_file_changes_nothing_and_gives_rows_to_import(gary: Da
     (entry,) = checked(api, "list?group=preview")["items"]
     assert entry["until"] == found["items"][0]["until"]
     unclear = {"file": b64encode(b"plate,access\nZQX 33,perhaps\n").decode()}
-    answers = checked(api, "list_preview", unclear)["question"]["answers"]
-    assert {"column": None, "word": "perhaps", "meaning": "deny", "example": ""} in answers
+    (question,) = checked(api, "list_preview", unclear)["questions"]
+    deny = {"option": "word", "subject": "perhaps", "meaning": "deny", "others": []}
+    assert deny in question["answers"]
     (row,) = checked(api, "list_preview", unclear | {"words": "perhaps=deny"})["items"]
     assert row["access"] == "deny"
     for unreadable in ("no base64", b64encode(b"%PDF-1.7").decode()):

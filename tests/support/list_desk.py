@@ -135,6 +135,9 @@ class Desk(Diary):
         if action == "import":
             header, *rows = words.pop(0).split("/")
             self._file.write_text("\n".join([f"plate,{header}", *(f"{PLATE},{it}" for it in rows)]))
+            # Short names such as b and P are not understood without a flag.
+            names = (it for it in header.split(",") if it in ("group", "permit_id"))
+            words += [f"--column={it.removesuffix('_id')}={it}" for it in names]
         line = ["list", action, self._file if action == "import" else PLATE]
         for word in words:
             if span := SPAN.fullmatch(word):

@@ -6,10 +6,11 @@ Both `import` and `list import` report their result through this module.
 from collections.abc import Iterable, Iterator
 from typing import Any, Final, NamedTuple
 
-from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document
+from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document, report
 from parkingd.cli.text.error_text import message
-from parkingd.client.control.client import Trouble
+from parkingd.client.control.client import CODE_USAGE, Trouble
 from parkingd.client.operations.conventions import SAID
+from parkingd.formats.lists.questions import Questions
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 
 FAILURES_SHOWN_MAX: Final = 100
@@ -120,19 +121,26 @@ def summarise(
     trouble: Trouble | None,
     phrases: Phrases,
     *,
+    questions: Questions,
     is_empty: bool = False,
 ) -> int:
     """Print the summary and return the exit status. ``trouble``: the error that stopped it.
-    ``is_empty``: the file is a valid list without rows, such as the export of an empty lot."""
+    ``questions``: those about the rows that are not understood. ``is_empty``: the file is a valid
+    list without rows, such as the export of an empty lot."""
     given = session.args
     if session.wants_json and given.dry_run:
         body |= {"readable": tally.readable}
     if session.wants_json:
         details = {"skipped_rows": tally.skipped_rows(), "entered_again": tally.entered_again}
+        details["questions"] = questions.documents()
         body |= {key: value for key, value in details.items() if value}
     session.show(local_document("ImportResult", body, tally.node))
     if not session.wants_json:
         _show_rows(session, tally)
+        if questions.lines:
+            reason = "some rows are not understood, and were left out"
+            advice = Trouble(CODE_USAGE, reason, "\n".join(questions.text()))
+            report(session.err, False, advice, is_whole=True)
     if given.dry_run:
         found = f"{tally.readable} {phrases.row}" + ("" if tally.readable == 1 else "s")
         session.note("dry_run", f"{found} can be read; {phrases.nothing_done}")

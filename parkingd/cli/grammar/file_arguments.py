@@ -31,7 +31,7 @@ def add_file_format_flags(parser: argparse.ArgumentParser, known: Vocabulary) ->
         metavar="FIELD=COLUMN",
         action="append",
         help=f"read a column of the file, given by name or number, as {', '.join(known.fields)};"
-        f" {IGNORE} leaves it out; may be repeated; default: detected from names and values",
+        f" {IGNORE} leaves it out; may be repeated; default: detected from its name",
     )
     parser.add_argument(
         "--word",

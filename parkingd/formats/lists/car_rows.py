@@ -1,37 +1,45 @@
 """Reads the rows of a list of cars, after its columns are chosen.
 
-`RowReader.read` reads one row, and implements every rule. `RowReader.entries` is a fast path that
-gives the same result for a whole table, in any format. It applies only if no row is an exit or
-causes a warning or an error.
+A word that is not understood may mean that the car has left, or was never let in. So it fails its
+row, unless the row has an exit time.
 """
 
 import time
-from collections.abc import Callable, Sequence
-from functools import lru_cache, partial
-from itertools import repeat
+from collections.abc import Callable, Iterable, Sequence
+from functools import lru_cache
 from operator import itemgetter
-from typing import Final, cast
+from typing import Final
 
-from parkingd.formats.lists.car_columns import CarColumns
 from parkingd.formats.lists.choices import CARS, IGNORE, Choices
-from parkingd.formats.lists.column_names import TOTALS, is_utc, plain
-from parkingd.formats.lists.column_values import VALUES_MAX, is_empty
-from parkingd.formats.lists.directions import IN, OUT, direction_of
 from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.list_file import ListFile, in_sheet
 from parkingd.formats.lists.moments import (
     MINUTE_MS,
+    DateOrders,
     has_clock,
     is_clock,
     is_placeholder,
     joined,
+    needs_order,
     next_clock_ms,
 )
-from parkingd.formats.lists.plate_cells import BadPlate, is_usual, read_plate
-from parkingd.formats.lists.records import BadRow, SkippedRow, Table
-from parkingd.formats.lists.shapes import shapes_of
-from parkingd.formats.lists.text_source import TextSource
+from parkingd.formats.lists.plate_cells import BadPlate, read_plate
+from parkingd.formats.lists.questions import (
+    Question,
+    Questions,
+    Unclear,
+    about_dates,
+    about_mark,
+    about_surplus,
+    about_word,
+)
+from parkingd.formats.lists.records import BadRow, Line, SkippedRow
+from parkingd.formats.lists.table import Column, Table
 from parkingd.formats.lists.time_column import TimeColumn
+from parkingd.formats.lists.words import WORDS, is_empty, is_group, limit_in, plain, words_of
 
+IN: Final = "in"
+OUT: Final = "out"
 FUTURE_MS: Final = MINUTE_MS
 """A time that is further ahead of this machine's clock is in the future."""
 DAY_MS: Final = 24 * 60 * MINUTE_MS
@@ -43,111 +51,155 @@ EXIT_AHEAD: Final = "the exit is in the future, so the car is inside"
 EXIT_PLACEHOLDER: Final = "the exit time is a placeholder, so it is not read"
 OVERNIGHT: Final = "the exit has no date and an earlier time of day, so it is on the next day"
 
+_FIELDS: Final = tuple(it for it in CARS.fields if it != "direction")
+_STAYING: Final = WORDS["staying"] | WORDS["in_force"] | WORDS["allow"] | WORDS["in"]
+_REGION_LENGTH_MAX: Final = 7
+
+type _Said = tuple[str | None, tuple[Question, ...]]
+"""The direction of a row, and the questions about its words."""
+
+
+def direction_of(cell: str, choices: Choices) -> str | None:
+    """`IN`, `OUT` or `IGNORE`; None if the cell is not a direction."""
+    if chosen := choices.meaning(cell):
+        return chosen
+    word = "".join(it for it in words_of(cell) if it not in WORDS["neutral"])
+    return next((it for it in (IN, OUT) if word in WORDS[it]), None)
+
+
+def names_exit(cell: str) -> bool:
+    """Whether a text such as the name of a gate mentions an exit."""
+    return any(it in WORDS["out"] and it not in WORDS["maybe_out"] for it in words_of(cell))
+
 
 class RowReader:
-    """Reads the rows that have one set of columns."""
+    """Reads the rows of one table."""
 
     def __init__(
         self,
-        columns: CarColumns,
+        file: ListFile,
+        table: Table,
         choices: Choices,
-        order: str | None,
-        text: TextSource | None,
+        dates: DateOrders,
         gate_of: Callable[[str], int | None],
         warn: Callable[[int, str], None],
     ) -> None:
-        """``order`` says whether the day or the month comes first. ``gate_of`` maps a cell, even an
-        empty one, to its gate. ``warn`` receives the line and the description of every guess."""
-        fields = columns.fields
-        self.width = columns.width
-        self._pick = itemgetter(*(fields[it].place if it in fields else -1 for it in CARS.fields))
-        self._padding = [""] * (columns.width + 1)
-        self._text, self._gate_of, self._warn = text, gate_of, warn
-        self._direction_of = lru_cache(VALUES_MAX)(partial(direction_of, choices=choices))
-        self._has_direction = "direction" in fields
-        self._has_times = bool(fields.keys() & {"time", "date"})
-        utc = {field for field, column in fields.items() if is_utc(column.label)}
-        self._came = TimeColumn(order, bool(utc & {"time", "date"}))
-        self._left = TimeColumn(order, bool(utc))
+        """``gate_of`` maps a cell, even an empty one, to its gate. ``warn`` receives the line and
+        the description of every guess."""
+        self._file, self._table, self._choices, self._dates = file, table, choices, dates
+        self._gate_of, self._warn = gate_of, warn
+        self._width = len(table.columns)
+        places = {it.field: it.place for it in table.columns}
+        self._pick = itemgetter(*(places.get(it, -1) for it in _FIELDS))
+        self._has_direction = "direction" in places
+        words = (it for column in table.having("direction") for it in column.values)
+        self._is_log = not table.having("exit-time") and any(
+            direction_of(it, choices) for it in words
+        )
+        self._has_times = "time" in places or "date" in places
+        self._has_stays = "exit-time" in places or "exit-date" in places
+        self._worded = table.having("direction", "note", "device", "gate")
+        self._pick_words = itemgetter(*(it.place for it in self._worded), -1)
+        self._said = lru_cache(1_024)(self._direction)
+        self._titles = tuple(filter(limit_in, table.titles))
+        utc = {it.field for it in table.columns if {"utc", "gmt"} & set(words_of(it.name))}
+        self._came = TimeColumn(dates.order, bool(utc & {"time", "date"}))
+        self._left = TimeColumn(dates.order, bool(utc & {"time", "date", "exit-time", "exit-date"}))
         self._future_ms = time.time() * 1_000 + FUTURE_MS
 
-    def entries(self, table: Table) -> list[Row] | None:
-        """The rows of this table; None if they must be read one by one."""
-        blank = [""] * len(table.lines)
-        cells, regions, ats, dates, clocks, *exits, words = self._pick(
-            [*table.columns, *[blank] * (self.width + 1)]
-        )
-        if any(map(any, [*exits, *table.columns[self.width :]])):
-            return None
-        if self._has_direction and set(map(self._direction_of, words)) != {IN}:
-            return None
-        plates, gates = self._plates(cells, regions, ats), list(map(self._gate_of, ats))
-        times = self._times(dates, clocks) if self._has_times else repeat(None)
-        if plates is None or times is None or not all(gates):
-            return None
-        return list(map(Row, table.lines, plates, cast("list[int]", gates), times))
+    def rows(
+        self, lines: Iterable[Line], questions: Questions
+    ) -> list[Row | LeftRow | BadRow | SkippedRow]:
+        """The rows of these lines. Their questions are added to ``questions``."""
+        rows: list[Row | LeftRow | BadRow | SkippedRow] = []
+        for line in lines:
+            try:
+                rows.append(self._read(line))
+            except ValueError as error:
+                row = questions.failed_row(line.number, line.cells[self._table.car_place], error)
+                rows.append(in_sheet(row, self._table.sheet))
+        return rows
 
-    def _plates(
-        self, cells: Sequence[str], regions: Sequence[str], ats: Sequence[str]
-    ) -> Sequence[str] | None:
-        """The plates of a whole column. None if a cell has no valid plate, or may be the word for a
-        total."""
-        shapes = shapes_of(cells)
-        if not any(regions) and "".join(ats).isascii() and all(map(is_usual, shapes)):
-            plates = cells
-        else:
-            found = list(map(read_plate, cells, regions, ats, repeat(self._text)))
-            if BadPlate in map(type, found):
-                return None
-            plates = cast("list[str]", found)
-        have_digits = all("0" in shape for shape in shapes)
-        return plates if have_digits or TOTALS.isdisjoint(map(plain, plates)) else None
-
-    def _times(self, dates: Sequence[str], clocks: Sequence[str]) -> list[int] | None:
-        """The entry times of a whole column, in wall milliseconds. None if a time is missing,
-        invalid, a placeholder or in the future."""
-        texts = map(_time_text, dates, clocks) if any(dates) else clocks
-        found = list(map(self._came.wall_ms, texts))
-        if str in map(type, found):
-            return None
-        times = cast("list[int]", found)
-        return None if is_placeholder(min(times)) or max(times) > self._future_ms else times
-
-    def read(self, line: int, cells: Sequence[str]) -> Row | LeftRow | BadRow | SkippedRow:
-        """Parse and validate one row. If an invalid row were sent, the daemon would refuse its
-        whole batch."""
-        cell, region, at, date, clock, exit_at, exit_date, exit_clock, word = self._pick(
-            [*cells, *self._padding]
-        )
-        direction = self._direction_of(word) if self._has_direction else None
-        if direction == IGNORE:
-            return SkippedRow(line, f"--word ignores {word[:40]!r}")
-        if direction is None and word and not is_empty(word):
-            return BadRow(line, f"{word!r} is neither an entry nor an exit")
-        plate = read_plate(cell, region, at, self._text)
-        if isinstance(plate, BadPlate):
-            return BadRow(line, plate.reason)
-        gate = (exit_at and not at and self._gate_of(exit_at)) or self._gate_of(at)
-        if not gate:
-            return BadRow(line, _no_gate(at))
-        came = _time_text(date, clock) if date else clock
+    def _read(self, line: Line) -> Row | LeftRow | SkippedRow:
+        """Raises ValueError. If an invalid row were sent, the daemon would refuse its batch."""
+        number, cells, _, marks, _ = line
+        if len(cells) > self._width and any(cells[self._width :]):
+            raise Unclear(*about_surplus(self._table, cells))
+        cells.append("")  # The cell of each field that has no column.
+        cell, region, at, date, clock, exit_at, exit_date, exit_clock = self._pick(cells)
         left = _time_text(exit_date, exit_clock) if exit_date or exit_clock else ""
+        direction, questions = self._said(self._pick_words(cells), marks)
+        if direction == IGNORE:
+            return SkippedRow(number, "--word ignores it")
+        came = _time_text(date, clock) if date else clock
         since_ms = self._entry_ms(came, has_left=bool(left) or direction == OUT) if came else None
         if isinstance(since_ms, str):
-            return BadRow(line, f"the time {came!r} {since_ms}")
-        row = Row(line, plate, gate, since_ms)
+            raise self._time_error("time", came, since_ms, questions)
+        left_ms = self._exit_ms(number, left, since_ms, direction == OUT) if left else None
+        if questions and (left_ms is None or questions[0].kind == "mark"):
+            raise Unclear(*questions)
+        plate = self._plate(cell, region)
+        gate = (exit_at and not at and self._gate_of(exit_at)) or self._gate_of(at)
+        if not gate:
+            self._file.require_certain(at)
+            raise ValueError(_no_gate(at))
         if since_ms is not None and since_ms > self._future_ms:
-            self._warn(line, FUTURE)
-        if left and (stay := self._stay(row, left, direction == OUT)) is not None:
-            if isinstance(stay, LeftRow) and exit_at:
-                exit_gate = self._gate_of(exit_at) or gate
-                return stay._replace(gate=exit_gate, entry_gate=None if exit_gate == gate else gate)
-            return stay
+            self._warn(number, FUTURE)
+        if left_ms is not None:
+            exit_gate = (exit_at and self._gate_of(exit_at)) or gate
+            entry_gate = None if exit_gate == gate else gate
+            return LeftRow(number, plate, exit_gate, since_ms, left_ms, entry_gate)
         if since_ms is None and self._has_times:
-            self._warn(line, NO_TIME)
-        if direction is None and self._has_direction:
-            self._warn(line, NO_DIRECTION)
-        return LeftRow(line, plate, gate, None, since_ms) if direction == OUT else row
+            self._warn(number, NO_TIME)
+        if direction is None and self._is_log:
+            self._warn(number, NO_DIRECTION)
+        if direction == OUT:
+            return LeftRow(number, plate, gate, None, since_ms)
+        return Row(number, plate, gate, since_ms)
+
+    def _plate(self, cell: str, region: str) -> str:
+        if not (cell.isascii() and region.isascii()):
+            self._file.require_certain(cell + region)
+        if len(region) > _REGION_LENGTH_MAX and region[0] not in "{[":
+            (column,) = self._table.having("region")
+            if not column.is_chosen and not is_empty(region):
+                raise Unclear(about_word(column, region, (), "region"))
+        if isinstance(plate := read_plate(cell, region), BadPlate):
+            raise ValueError(plate.reason)
+        return plate
+
+    def _direction(self, cells: Sequence[str], marks: Sequence[str]) -> _Said:
+        """What the cells of the columns with words say, and the marks of their row."""
+        said, questions = set(), []
+        for text in (*marks, *self._titles):
+            meaning = self._choices.meaning(text) or self._choices.meaning(limit_in(text) or text)
+            said.add(meaning)
+            questions += [] if meaning else [about_mark(text, CARS, is_title=False)]
+        known: dict[str, tuple[Column, str]] = {}
+        for column, cell in zip(self._worded, cells, strict=False):
+            # A gate may be called Entrance, and its cars may leave.
+            tells = column.field == "direction" or not (self._has_direction or self._has_stays)
+            tells &= column.field != "note" and (column.field == "direction" or names_exit(cell))
+            if chosen := (cell or tells) and self._choices.meaning(cell):
+                said.add(chosen)
+            elif tells and (meaning := direction_of(cell, self._choices)):
+                known[meaning] = column, cell
+            elif (tells and not _is_staying(column, cell)) or (
+                column.field == "note" and (limit_in(cell) or names_exit(cell))
+            ):
+                questions.append(about_word(column, cell, CARS.meanings))
+        if len(known) > 1:  # Two columns disagree.
+            questions += [about_word(*it, CARS.meanings) for it in known.values()]
+        said.update(known)
+        direction = next((it for it in (IGNORE, OUT, IN) if it in said), None)
+        return direction, tuple(questions)
+
+    def _time_error(
+        self, what: str, text: str, cause: str, questions: Sequence[Question] = ()
+    ) -> ValueError:
+        if self._dates.order is None and needs_order(text):
+            questions = (*questions, about_dates(self._dates.example(text)))
+        return Unclear(*questions) if questions else ValueError(f"the {what} {text!r} {cause}")
 
     def _entry_ms(self, came: str, *, has_left: bool) -> int | str | None:
         """The entry time in wall milliseconds, an error text, or None if the row has no time. A
@@ -158,10 +210,9 @@ class RowReader:
             return None if has_left else "is a placeholder at an end of the calendar"
         return None if isinstance(since_ms, str) and is_empty(came) else since_ms
 
-    def _stay(self, row: Row, left: str, is_exit: bool) -> LeftRow | BadRow | None:
-        """The row with the exit time ``left`` added, or a `BadRow`. None if that time is ignored,
-        because it is a placeholder or a planned exit in the future."""
-        line, _, _, since_ms = row
+    def _exit_ms(self, line: int, left: str, since_ms: int | None, is_exit: bool) -> int | None:
+        """The exit time; None if it is a placeholder, or a planned exit in the future. Raises
+        ValueError."""
         if since_ms is not None and is_clock(left):
             left_ms, is_next_day = next_clock_ms(left, since_ms, self._left.is_utc)
             if is_next_day:
@@ -169,13 +220,15 @@ class RowReader:
         else:
             left_ms = self._left.wall_ms(left)
         if is_placeholder(left_ms):
+            if since_ms is None and not is_exit:
+                raise ValueError("no time is given")
             self._warn(line, EXIT_PLACEHOLDER)
-            return None if since_ms is not None or is_exit else BadRow(line, "no time is given")
+            return None
         if isinstance(left_ms, str):
-            return BadRow(line, f"the exit time {left!r} {left_ms}")
+            raise self._time_error("exit time", left, left_ms)
         if since_ms is not None and left_ms < since_ms:
             if since_ms - left_ms >= (MINUTE_MS if has_clock(left) else DAY_MS):
-                return BadRow(line, f"the exit at {left!r} is before the entry")
+                raise ValueError(f"the exit at {left!r} is before the entry")
             left_ms = since_ms  # The exit time is only less precise.
         if left_ms > self._future_ms:
             # If the entry is in the future too, then this machine's clock is behind.
@@ -183,7 +236,16 @@ class RowReader:
                 self._warn(line, EXIT_AHEAD)
                 return None
             self._warn(line, FUTURE)
-        return LeftRow(*row, left_ms)
+        return left_ms
+
+
+def _is_staying(column: Column, cell: str) -> bool:
+    """Whether a cell that is not a direction still says that its car is inside."""
+    words = set(words_of(cell))
+    if plain(cell) in WORDS["yes"]:  # Such as under the name Inside.
+        return plain(column.name).removeprefix("is") in _STAYING
+    is_usual = words <= _STAYING | WORDS["neutral"] and max(map(len, words), default=0) > 1
+    return is_empty(cell) or is_usual or is_group(cell)
 
 
 def _time_text(date: str, clock: str) -> str:

@@ -1,31 +1,28 @@
-"""The flags ``--column``, ``--word`` and ``--dates``, and the refusals that ask for them.
-
-A reader that cannot tell what a decisive column or word means does not guess. It refuses the whole
-list, and its hint has the flags that settle the question, quoted for a shell.
-"""
+"""The flags ``--column``, ``--word`` and ``--dates``, which say what a file means."""
 
 import re
 import shlex
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import Final, NamedTuple
 
 from parkingd.errors import UsageError
-
-if TYPE_CHECKING:  # Every command loads this module, and dataclasses are slow to load.
-    from parkingd.protocol.api.list_table import ListTable
 
 DAY_FIRST: Final = "day-first"
 MONTH_FIRST: Final = "month-first"
 DATE_ORDERS: Final = (DAY_FIRST, MONTH_FIRST)
 """The values of --dates."""
+CODE_PAGES: Final = (
+    "cp1252", "cp1250", "cp1251", "cp1253", "cp1254", "cp1255", "cp1256", "cp932", "gb18030",
+    "cp949", "cp950",
+)  # fmt: skip
+"""The Windows code pages for Western and Central Europe, Cyrillic, Greek, Turkish, Hebrew, Arabic,
+Japanese, Chinese, Korean and traditional Chinese."""
 
 IGNORE: Final = "ignore"
 """The value with which ``--column`` skips a column, and ``--word`` skips the rows that have a
 word."""
 JOINED: Final = {"holder": " ", "reason": ", "}
 """The fields whose cells in several columns become one text, and what joins them."""
-FEW_WORDS_MAX: Final = 12
-"""A column with more distinct words is free text. A question shows this many."""
 
 _NEEDS_NO_ESCAPE: Final = re.compile(r'[^"$`\\!]*')
 
@@ -107,18 +104,8 @@ class Choices(NamedTuple):
 
     def fields(self, names: Sequence[str]) -> dict[int, str]:
         """The chosen field, or `IGNORE`, by column index. Omits columns that ``names`` lacks."""
-        found = ((_index_of(column, names), field) for field, column in self.columns)
+        found = ((index_of(column, names), field) for field, column in self.columns)
         return {index: field for index, field in found if index is not None}
-
-    def require_columns(self, names: Sequence[str]) -> None:
-        """Raises UsageError if a chosen column is not among these."""
-        for field, column in self.columns:
-            if _index_of(column, names) is None:
-                raise UsageError(
-                    f"{column_flag(field, column)}: the file has no such column",
-                    f"give a number from 1 to {len(names)}, or one of: "
-                    + ", ".join(filter(None, names)),
-                )
 
     def meaning(self, cell: str) -> str | None:
         """The chosen meaning of this word; None if there is none."""
@@ -133,7 +120,8 @@ def folded(text: str) -> str:
     return " ".join(text.casefold().split())
 
 
-def _index_of(column: str, names: Sequence[str]) -> int | None:
+def index_of(column: str, names: Sequence[str]) -> int | None:
+    """The index of the column with this name or number; None if there is none."""
     known = list(map(folded, names))
     if column.isdecimal() and len(column) < 6 and 1 <= int(column) <= len(names):
         return int(column) - 1
@@ -164,82 +152,3 @@ def word_flag(word: str, meaning: str) -> str:
 def _quoted(text: str) -> str:
     quoted = shlex.quote(text)
     return f'"{text}"' if quoted != text and _NEEDS_NO_ESCAPE.fullmatch(text) else quoted
-
-
-class Answer(NamedTuple):
-    """One possible answer to the question of what an unclear column or word means."""
-
-    column: str | None
-    word: str | None
-    """The unclear word; None if the answer is about a column."""
-    meaning: str
-    """The field of the column, or the meaning of the word."""
-    example: str = ""
-    """A sample cell, to identify a column that has no name."""
-
-
-class ShownColumn(NamedTuple):
-    """A column of a file, for a user who may give it another meaning."""
-
-    column: str
-    """The column as ``--column`` names it."""
-    name: str
-    meaning: str
-    example: str
-    has_statuses: bool
-    """Whether its cells are about access, and not free text."""
-
-
-class RefusedList(UsageError):
-    """The refusal of a list, with its columns as far as they are understood."""
-
-    header: Sequence[ShownColumn] = ()
-    table: ListTable | None = None
-
-
-class UnclearList(RefusedList):
-    """A refusal with the possible answers, for a caller that can ask its user."""
-
-    def __init__(
-        self, message: str, hint: str, answers: Iterable[Answer], column: str | None = None
-    ) -> None:
-        super().__init__(message, hint)
-        self.answers = tuple(answers)
-        self.column = column
-        """The column of the unclear word, if the question is about one."""
-
-
-def unclear_column(column: str, why: str, *fields: str) -> UnclearList:
-    """The refusal of a list with a column that may be one of these fields. ``why`` continues a
-    sentence about the column."""
-    flags = " or ".join(column_flag(field, column) for field in fields)
-    reading = f"{flags} to read it, or " if fields else ""
-    return UnclearList(
-        f"the column {column!r} {why}",
-        f"add {reading}{column_flag(IGNORE, column)} to leave it out",
-        (Answer(column, None, field) for field in (*fields, IGNORE)),
-    )
-
-
-def unclear_words(
-    column: str, lines: dict[str, int], known: Vocabulary, *, is_chosen: bool = False
-) -> UnclearList:
-    """The refusal of a list with unknown words in a decisive column. ``lines``: the first line of
-    each word. ``is_chosen``: the column has a flag, so it cannot get another."""
-    words = list(lines)[:FEW_WORDS_MAX]
-    shown = ", ".join(f"{word[:60]!r} (line {lines[word]})" for word in words)
-    shown += f" and {len(lines) - len(words)} more" if len(lines) > len(words) else ""
-    flags = " or ".join(word_flag(words[0], meaning) for meaning in known.meanings)
-    answers = [Answer(None, words[0], meaning) for meaning in (*known.meanings, IGNORE)]
-    hint = f"say what each word means, as in {flags} (={IGNORE} skips its rows)"
-    if not is_chosen:
-        hint += f", or leave the column out with {column_flag(IGNORE, column)}"
-        answers.append(Answer(column, None, IGNORE))
-    meanings = " nor ".join(known.meanings)
-    reason = f"the column {column!r} has words that are neither {meanings}: {shown}"
-    return UnclearList(reason, hint, answers, column)
-
-
-def no_plate_column(cells: Sequence[str]) -> str:
-    """The reason for refusing a list whose cars are not found. ``cells``: its first line."""
-    return f"no plate column among: {', '.join(filter(None, cells))[:300]}"

@@ -1,194 +1,131 @@
 """Lists of JSON objects: one per line, or in an array.
 
-The keys of each object are its column names. A key in a nested object is a column such as
+The keys of all objects are the columns. A key in a nested object is a column such as
 ``vehicle.plate``. A nested array is one cell, such as ``[van, blocked]``.
 """
 
 import json
-from collections.abc import Iterator, Sequence
-from itertools import chain, count
-from operator import itemgetter
-from typing import Final, cast
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import Any, Final
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.column_names import Columns
-from parkingd.formats.lists.records import (
-    BadRow,
-    Block,
-    Record,
-    Records,
-    Table,
-    block_of,
-    in_blocks,
-)
-from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource
+from parkingd.formats.lists.records import BadRow, Line, Sheet
+from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource, is_too_long
 
 ARRAY_LENGTH_MAX: Final = 64 * 1024 * 1024
 """The maximum length of a file with a JSON array, which has to be read into memory as a whole."""
 DEPTH_MAX: Final = 3
+KEYS_MAX: Final = 1_000
 
-_DECODER: Final = json.JSONDecoder()
 _COMMENTS: Final = ("//", "#", "```")
+_DECODER: Final = json.JSONDecoder()
+
+type _Objects = Callable[[], Iterator[tuple[int, object]]]
+"""Gives each value of the list with its number. A line that is not JSON has a `BadRow`."""
 
 
-def is_json(first: str) -> bool:
-    """Whether a list whose first line has this text is one of JSON objects."""
-    return first.lstrip().startswith(("{", "["))
+def first_value(source: TextSource) -> str:
+    """The first line that is neither empty nor a comment."""
+    texts = map(str.strip, source.lines())
+    return next((it.removesuffix(",") for it in texts if it and not it.startswith(_COMMENTS)), "")
 
 
-def is_comment(line: str) -> bool:
-    """Whether this line is a comment or a code fence."""
-    return line.lstrip().startswith(_COMMENTS)
-
-
-class ObjectLines(Records):
-    """One JSON object per line."""
-
-    form = "one JSON object a line"
-
-    def __init__(self, source: TextSource) -> None:
-        self._source = source
-
-    def blocks(self) -> Iterator[Block]:
-        """The objects."""
-        first = 1
-        for texts in self._source.blocks():
-            table = _table(first, _values(texts))
-            yield [table] if table else block_of(filter(None, map(_line, count(first), texts)))
-            first += len(texts)
-
-
-class ObjectArray(Records):
-    """Objects in an array, which may itself be the only array of an object. The line number of a
-    row is its position in the array."""
-
-    form = "a JSON array, whose objects are counted from 1"
-
-    def __init__(self, source: TextSource) -> None:
-        """Raises UsageError."""
-        text = source.text(ARRAY_LENGTH_MAX)
-        if text is None:
-            raise UsageError("the JSON array is too long", "write one object per line")
-        text = "\n".join("" if is_comment(line) else line for line in text.split("\n"))
+def json_sheet(
+    source: TextSource, known_count: Callable[[Sequence[str]], int]
+) -> tuple[Sheet, str]:
+    """The list in this file, and the name of its format. For ``known_count``, see `separator_of`.
+    Raises UsageError."""
+    first = first_value(source)
+    found = _decoded(0, first)
+    if not isinstance(found, dict) or _array_in(found, known_count):
         try:
-            found: object = json.loads(text)
-        except (ValueError, RecursionError) as error:
-            raise UsageError(f"the file is {_not_json(error)}", "save it again as JSON") from error
-        self.title = ""
-        """The rest of the object that holds the array."""
-        if isinstance(found, dict) and (array := _array_in(found)):
-            self.title = _cell({key: "" if it is array else it for key, it in found.items()})
-            found = array
-        self._objects = found if isinstance(found, list) else [found]
-
-    def blocks(self) -> Iterator[Block]:
-        """The objects."""
-        first = 1
-        for objects in in_blocks(self._objects):
-            table = _table(first, objects)
-            yield [table] if table else block_of(map(_record, count(first), objects))
-            first += len(objects)
+            return _array(source, known_count), "a JSON array, whose objects are counted from 1"
+        except UsageError:
+            if not first.startswith("{"):  # Otherwise only the first line is broken.
+                raise
+    return _sheet(partial(_line_values, source), ""), "one JSON object a line"
 
 
-def objects_of(source: TextSource) -> ObjectLines | ObjectArray:
-    """The list in this file. Raises UsageError."""
-    texts = ((line or "").strip().removesuffix(",") for _, line in source.lines())
-    first = next((text for text in texts if text and not is_comment(text)), "")
-    try:
-        found: object = json.loads(first)
-    except ValueError, RecursionError:
-        found = None
-    if isinstance(found, dict) and _array_in(found) is None:
-        return ObjectLines(source)
-    try:
-        return ObjectArray(source)
-    except UsageError:
-        if first.startswith("{"):
-            return ObjectLines(source)  # The first line is broken, or is not a car.
-        raise
-
-
-def _array_in(found: dict[str, object]) -> list[object] | None:
-    """The only array of objects in this object."""
-    arrays = [
-        value
-        for value in found.values()
-        if isinstance(value, list) and value and isinstance(value[0], dict)
-    ]
-    return arrays[0] if len(arrays) == 1 and Columns.of(tuple(found)) is None else None
-
-
-def _values(texts: Sequence[str | None]) -> Sequence[object]:
-    """The JSON value of each line; empty if a line has anything else."""
-    if texts[0] is None:
-        return ()
-    lines = cast("Sequence[str]", texts)
-    try:
-        values, ends = zip(*map(_DECODER.raw_decode, lines), strict=True)
-    except ValueError, RecursionError:
-        return ()
-    return values if sum(ends) == sum(map(len, lines)) else ()
-
-
-def _table(first: int, values: Sequence[object]) -> Table | None:
-    """The table of these values; None unless all are flat objects with the same keys."""
-    if set(map(type, values)) != {dict}:
-        return None
-    objects = cast("Sequence[dict[str, object]]", values)
-    names = tuple(objects[0])
-    if list(chain.from_iterable(objects)) != [*names] * len(objects):
-        return None
-    columns = []
-    for name in names:
-        column = list(map(itemgetter(name), objects))
-        kinds = set(map(type, column))
-        if dict in kinds:
-            return None
-        cells = map(str.strip, map(str, column)) if kinds <= {str, int} else map(_cell, column)
-        columns.append(list(cells))
-    return Table(names, range(first, first + len(objects)), [len(names)] * len(objects), columns)
-
-
-def _line(line: int, text: str | None) -> Record | BadRow | None:
-    """The record of this line; None if it is empty or a comment."""
+def _array(source: TextSource, known_count: Callable[[Sequence[str]], int]) -> Sheet:
+    text = source.text(ARRAY_LENGTH_MAX)
     if text is None:
-        return BadRow(line, f"longer than {LINE_LENGTH_MAX} characters")
-    text = text.strip().removesuffix(",")
-    if not text or text.startswith(_COMMENTS):
-        return None
+        raise UsageError("the JSON array is too long", "write one object per line")
+    lines = ("" if it.lstrip().startswith(_COMMENTS) else it for it in text.split("\n"))
+    found, title = _decoded(0, "\n".join(lines)), ""
+    if isinstance(found, BadRow):
+        raise UsageError(f"the file is {found.reason}", "save it again as JSON")
+    if isinstance(found, dict) and (array := _array_in(found, known_count)):
+        title = _cell({key: "" if it is array else it for key, it in found.items()})
+        found = array
+    return _sheet(partial(enumerate, found if isinstance(found, list) else [found], 1), title)
+
+
+def _array_in(found: dict[str, Any], known_count: Callable[[Sequence[str]], int]) -> list[Any]:
+    """The only array of objects in an object that is not itself a car; otherwise empty."""
+    arrays = [it for it in found.values() if isinstance(it, list) and it and type(it[0]) is dict]
+    return arrays[0] if len(arrays) == 1 and not known_count(tuple(found)) else []
+
+
+def _line_values(source: TextSource) -> Iterator[tuple[int, object]]:
+    for number, line in enumerate(source.lines(), 1):
+        if is_too_long(line):
+            yield number, BadRow(number, f"longer than {LINE_LENGTH_MAX} characters")
+        elif (text := line.strip().removesuffix(",")) and not text.startswith(_COMMENTS):
+            yield number, _decoded(number, text)
+
+
+def _decoded(number: int, text: str) -> object:
     try:
-        return _record(line, _DECODER.decode(text))
-    except (ValueError, RecursionError) as error:
-        return BadRow(line, _not_json(error))
+        return _DECODER.decode(text)
+    except json.JSONDecodeError as error:
+        where = f"line {error.lineno}, " if error.lineno > 1 else ""
+        return BadRow(number, f"not JSON: {error.msg} ({where}column {error.colno})")
+    except ValueError, RecursionError:
+        return BadRow(number, "not JSON")
 
 
-def _record(line: int, found: object) -> Record | BadRow:
-    if not isinstance(found, dict):
-        return BadRow(line, "not a JSON object with plate and gate")
-    if dict in map(type, found.values()):
-        found = dict(_flattened(found, "", DEPTH_MAX))
-    cells = list(map(_cell, found.values()))
-    return Record(line, tuple(found), cells)
+def _sheet(objects: _Objects, title: str) -> Sheet:
+    keys: dict[str, object] = {}
+    for _, found in objects():
+        if isinstance(found, dict):
+            keys |= _flat(found)
+        if len(keys) > KEYS_MAX:
+            raise UsageError(f"the objects have more than {KEYS_MAX:,} keys", "give a list of cars")
+
+    def lines() -> Iterator[Line | BadRow]:
+        for number, found in objects():
+            if not isinstance(found, dict):
+                yield found if isinstance(found, BadRow) else BadRow(number, "not a JSON object")
+                continue
+            values = _flat(found)
+            is_whole = len(values) == len(keys)
+            lacks = () if is_whole else {at for at, key in enumerate(keys) if key not in values}
+            yield Line(number, list(map(_cell, map(values.get, keys))), True, (), lacks)
+
+    return Sheet(lines, title, tuple(keys))
 
 
-def _flattened(found: dict[str, object], path: str, depth: int) -> Iterator[tuple[str, object]]:
+def _flat(found: dict[str, object], path: str = "", depth: int = DEPTH_MAX) -> dict[str, object]:
+    if not path and dict not in map(type, found.values()):
+        return found
+    values: dict[str, object] = {}
     for name, value in found.items():
         if isinstance(value, dict) and value and depth:
-            yield from _flattened(value, f"{path}{name}.", depth - 1)
+            values |= _flat(value, f"{path}{name}.", depth - 1)
         else:
-            yield path + name, value
+            values[path + name] = value
+    return values
 
 
 def _cell(value: object) -> str:
     match value:
-        case str():
-            return value.strip()
+        case str(text) | [str(text)]:
+            return text.strip()
         case bool():
             return json.dumps(value)
         case int():
             return str(value)
-        case [str(text)]:
-            return text.strip()
         case None | dict() | list():
             try:
                 return json.dumps(value, ensure_ascii=False).replace('"', "") if value else ""
@@ -198,10 +135,3 @@ def _cell(value: object) -> str:
             return str(int(value))
         case _:
             return str(value)
-
-
-def _not_json(error: Exception) -> str:
-    if isinstance(error, json.JSONDecodeError):
-        where = f"line {error.lineno}, " if error.lineno > 1 else ""
-        return f"not JSON: {error.msg} ({where}column {error.colno})"
-    return "not JSON"

@@ -12,8 +12,6 @@ from typing import Final
 
 from parkingd.core.plates.normalization import TAG, is_resting, is_tag, normalise_plate, tag_key
 from parkingd.core.remarks import Coded
-from parkingd.formats.lists.access_words import denial_in
-from parkingd.formats.lists.column_names import names_of, plain
 from parkingd.formats.lists.moments import is_month
 from parkingd.formats.lists.plate_cells import (
     SINGLE_LENGTH_MAX,
@@ -24,6 +22,7 @@ from parkingd.formats.lists.plate_cells import (
     read_plate,
     tidy,
 )
+from parkingd.formats.lists.words import WORDS, is_empty, limit_in, plain
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX
 
 WHOLE_LENGTH_MIN: Final = 5
@@ -54,14 +53,6 @@ _PLATE_AND_REMARK: Final = re.compile(r"\w\W*[(\[]\W*\w|\w[)\]]\W*\w|[A-Z].*\d.*
 _PLATE_AND_WORD: Final = re.compile(r"(?=\S*\d)[A-Z\d]{6,} [A-Z]{3,}|[A-Z]{4,} [A-Z\d]{6,}")
 """Matches a plate with a word before or after it. The word may be a vanity plate, a make or a
 placeholder."""
-_NO_CAR: Final = names_of("no_car no_vehicle vacant kein keins kein_Auto")
-_PLACEHOLDERS: Final = names_of(
-    "tbd tba tbc to_be_determined to_be_confirmed to_be_advised to_follow todo pending missing",
-    "new new_car new_plate not_known not_yet temp temporary rental rental_car",
-    "hire_car various xxx xxxx",
-    "folgt offen unbekannt neu Neuwagen Mietwagen diverse",
-    "inconnu à_venir pendiente desconocido sconosciuto onbekend",
-)
 
 
 def plates_in(cell: str) -> list[str]:
@@ -99,18 +90,13 @@ def looks_like_tag(cell: str) -> bool:
 
 def has_more_than_a_plate(text: str) -> bool:
     """Whether this text has a pattern, a remark, or words beside its plate."""
-    has_words = " " in text and (denial_in(text) or _PLATE_AND_NAME.match(text))
+    has_words = " " in text and (limit_in(text) or _PLATE_AND_NAME.match(text))
     return bool(has_words or _NOT_ONE_PLATE.search(text) or _PLATE_AND_REMARK.search(text))
 
 
 def stands_for_no_plate(text: str) -> bool:
     """Whether this text is a placeholder that people write for an unknown plate."""
-    return plain(text) in _PLACEHOLDERS or says_no_car(text)
-
-
-def says_no_car(text: str) -> bool:
-    """Whether this placeholder says that there is no car, rather than an unknown one."""
-    return plain(text) in _NO_CAR
+    return plain(text) in WORDS["placeholder"] or is_empty(text)
 
 
 def could_be_several(plate: str) -> bool:
@@ -176,7 +162,7 @@ def _split_at_gaps(text: str, cell: str) -> list[str]:
 def _may_hide_a_plate(text: str) -> bool:
     """Whether a long text would pass for one plate, although it may be something else. A word with
     a short number cannot be two plates, but with a capital initial it may be a heading."""
-    if is_tag(normalise_plate(text) or "") or isinstance(read_plate(text, "", "", None), BadPlate):
+    if is_tag(normalise_plate(text) or "") or isinstance(read_plate(text), BadPlate):
         return False
     word, _, number = text.partition(" ")
     is_series = word.isalpha() and not word.istitle() and number.isdecimal()

@@ -110,6 +110,11 @@ class DateOrders:
         elif one != two:
             self.ambiguous = text
 
+    def example(self, text: str) -> str:
+        """The one ambiguous date that every question about this list shows."""
+        self.ambiguous = self.ambiguous or text
+        return self.ambiguous
+
     @property
     def is_ambiguous(self) -> bool:
         """Whether the list has an ambiguous date."""
@@ -171,13 +176,10 @@ def next_clock_ms(clock: str, after_ms: int, is_utc: bool) -> tuple[int | str, b
     return wall_ms(f"{day + timedelta(days=1)} {clock}", None, is_utc), True
 
 
-def zoned_ms(text: str) -> int | None:
-    """An ISO 8601 time with a zone, in milliseconds since 1970; None for any other text."""
-    try:
-        moment = datetime.fromisoformat(text)
-    except ValueError:
-        return None
-    return ms_of(moment) if moment.tzinfo is not None and ms_of(moment) >= 0 else None
+def needs_order(text: str) -> bool:
+    """Whether this is a time only if the order of day and month is given."""
+    results = [isinstance(wall_ms(text, it), int) for it in (None, DAY_FIRST, MONTH_FIRST)]
+    return any(results) and not results[0]
 
 
 def end_ms(text: str, order: str | None) -> int | str:

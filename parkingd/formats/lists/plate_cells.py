@@ -6,8 +6,8 @@ from typing import Final, NamedTuple
 
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.core.remarks import Coded
-from parkingd.formats.lists.column_names import plain
-from parkingd.formats.lists.text_source import TextSource
+from parkingd.formats.lists.text_source import UNDECODED
+from parkingd.formats.lists.words import is_empty, plain
 from parkingd.protocol.values.limits import PLATE_LENGTH_MAX, RAW_LENGTH_MAX
 
 SINGLE_LENGTH_MAX: Final = 11
@@ -24,6 +24,7 @@ _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 """Matches a plate of digits that a program has written as a decimal number."""
 _USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
 """The form of nearly all plates, and of no date. A match is valid unless it is too long."""
+_BROKEN: Final = re.compile(f"[\ud800-\udfff{UNDECODED}]")
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 """Control characters, as in ANSI colour codes, whose letters and digits would become part of the
 plate."""
@@ -44,8 +45,6 @@ _OTHER_VALUE: Final = {
 }
 _REGION_CODE: Final = re.compile(r"""\{.*?["']code["']: *["']([^"']*)["'].*\}""")
 """Plate Recognizer writes a region as ``{'code': 'gb', 'score': 0.4}``."""
-NO_VALUES: Final = ("nan", "na", "nat", "null", "nil", "none", "undefined", "inf", "infinity")
-"""Placeholders that programs and spreadsheets write for a missing value."""
 
 
 class BadPlate(NamedTuple):
@@ -61,10 +60,9 @@ def tidy(text: str) -> str:
     return " ".join(unicodedata.normalize("NFC", text.replace("\0", "")).split())
 
 
-def is_usual(cell: str) -> bool:
-    """Whether this cell is a valid plate that needs no cleaning. The result is the same for all
-    cells of one shape (see `shapes`)."""
-    return len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell) is not None
+def shown_cell(cell: str) -> str:
+    """The beginning of a cell, for a message."""
+    return tidy(cell[:RAW_LENGTH_MAX]).encode(errors="replace").decode()
 
 
 def is_error(cell: str) -> bool:
@@ -95,10 +93,9 @@ def lost_value(cell: str) -> str | None:
     return converted_reason(cell) if _ROUNDED.fullmatch(cell) else None
 
 
-def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> str | BadPlate:
-    """The plate in this cell, with its region. ``others``: further cells of the row that must be
-    decoded reliably; ``text``: the file, if it is a text file."""
-    if not region and others.isascii() and is_usual(cell):
+def read_plate(cell: str, region: str = "") -> str | BadPlate:
+    """The plate in this cell, with its region."""
+    if not region and len(cell) <= PLATE_LENGTH_MAX and _USUAL.fullmatch(cell):
         return cell
     cell = tidy(cell)
     if region.startswith(("{", "[")):
@@ -106,26 +103,16 @@ def read_plate(cell: str, region: str, others: str, text: TextSource | None) -> 
             return BadPlate(f"{region[:RAW_LENGTH_MAX]!r} is not a region such as D or CA")
         region = code[1]
     plate = _POINT_ZERO.sub(r"\1", cell) if cell.endswith(".0") else cell
-    has_region = region and plain(region) and plain(region) not in (*NO_VALUES, "unknown")
+    has_region = not is_empty(region) and plain(region) not in ("", "unknown")
     whole = f"{plate}{REGION_MARK}{region}" if has_region else plate
-    is_ascii = (plate + others + region).isascii()
     if not plate:
         return BadPlate(Coded("the plate is missing", "plate_missing"))
-    if len(whole) > RAW_LENGTH_MAX or not (is_ascii or _is_unicode(plate)):
+    if len(whole) > RAW_LENGTH_MAX or not is_intact(whole):
         return _no_plate(plate)
-    if not (is_ascii or _is_unicode(region + others)):
-        return BadPlate(f"the row of {plate!r} has an incomplete character: type its text again")
     if _CONTROL.search(plate):
         return BadPlate(f"{plate!r} contains control characters: type the plate again")
     if reason := lost_value(cell):
         return BadPlate(reason)
-    if not (is_ascii or text is None or text.is_known(plate + others + region)):
-        return BadPlate(
-            Coded(
-                f"{plate!r} has letters of an unknown code page: add --encoding, such as cp1251",
-                "unknown_encoding",
-            )
-        )
     if _MARKUP.search(whole):
         return BadPlate(f"{whole!r} contains HTML: save the list as plain text")
     if what := next((it for it, form in _OTHER_VALUE.items() if form.fullmatch(plate)), None):
@@ -138,7 +125,7 @@ def looks_like_plate(cell: str) -> bool:
     columns: a plate may also have only letters or only digits."""
     key = normalise_plate(cell) or ""
     is_mixed = 4 <= len(key) <= SINGLE_LENGTH_MAX and not key.isalpha() and not key.isdecimal()
-    return is_mixed and isinstance(read_plate(cell, "", "", None), str)
+    return is_mixed and isinstance(read_plate(cell), str)
 
 
 def _no_plate(text: str) -> BadPlate:
@@ -150,11 +137,7 @@ def _no_plate(text: str) -> BadPlate:
     )
 
 
-def _is_unicode(text: str) -> bool:
-    """Whether the text can be encoded. JSON can name half a surrogate pair, which no encoding can
-    carry."""
-    try:
-        text.encode()
-    except UnicodeEncodeError:
-        return False
-    return True
+def is_intact(text: str) -> bool:
+    """Whether the text has only whole characters. JSON can name half a surrogate pair, and a byte
+    may be invalid in the file's encoding."""
+    return text.isascii() or not _BROKEN.search(text)

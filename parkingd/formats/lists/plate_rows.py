@@ -15,7 +15,8 @@ from parkingd.core.cars.tickets import ANY_FILE, FILE, PERSON, Ticket, retained
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX, is_same_group
 from parkingd.core.time.zones import zone_name
-from parkingd.formats.lists.known_list import KnownList, PlateRow
+from parkingd.formats.lists.known_list import KnownList
+from parkingd.formats.lists.known_rows import PlateRow
 from parkingd.system.time_zones import stored_zone
 
 _HASH_BYTES: Final = 4
@@ -39,7 +40,7 @@ class PlateRows:
         own = [it for it in before if any(self._owns(it, row) for row in rows)]
         others = [it for it in before if it not in own]
         # Only a file with starts can name each ticket, and a blocked row says nothing about them.
-        has_starts = "from_ms" not in self._file.unmentioned[rows[0].line]
+        has_starts = "from_ms" not in rows[0].omitted
         is_complete = has_starts and not all(it.is_denied for it in rows)
         given = [self._row(it, others, own) for it in rows]
         after = imported(others, given, self._now_ms, replaced if is_complete else None)
@@ -66,7 +67,7 @@ class PlateRows:
         return is_alike and not (row.is_by_word and entry.block_source)
 
     def _row(self, row: PlateRow, others: Sequence[Ticket], own: Sequence[Ticket]) -> Row:
-        ticket, omitted = self._with_zone(row.ticket), self._file.unmentioned[row.line]
+        ticket, omitted = self._with_zone(row.ticket), row.omitted
         if own and (ticket.is_denied or all(it.is_denied for it in others)):
             # The file's block may have the only copy of the holder and the permit.
             fields = (*_OF_HOLDER, "reason") if ticket.is_denied else _OF_HOLDER

@@ -1,7 +1,7 @@
 """Spreadsheets as Excel and LibreOffice save them, read by python-calamine.
 
-The first visible sheet that names its columns is read. A child process with resource limits
-(`sheets.reader`) converts the file to a temporary one, from which the rows are streamed.
+A child process with resource limits (`sheets.reader`) converts the file to a temporary one, from
+which the rows are streamed.
 """
 
 import json
@@ -11,36 +11,29 @@ import subprocess
 import sys
 import tempfile
 import weakref
-from collections.abc import Iterator
-from itertools import compress, count, groupby, islice, pairwise, takewhile
+from collections.abc import Callable, Collection, Iterator, Sequence
+from functools import partial
+from itertools import compress, count, groupby, pairwise, zip_longest
 from operator import itemgetter
 from pathlib import Path
 from typing import IO, Final
 
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
-from parkingd.formats.lists.choices import Choices, folded
-from parkingd.formats.lists.column_names import Columns
-from parkingd.formats.lists.header import HEADER_ROWS_MAX, Header, find_header, has_car
-from parkingd.formats.lists.known_names import is_known_name
-from parkingd.formats.lists.merged_columns import MergedColumns, joined_names, spread, subdivides
-from parkingd.formats.lists.records import (
-    Block,
-    Record,
-    Records,
-    block_of,
-    in_blocks,
-    joined_lines,
-    shortened,
-)
+from parkingd.formats.lists.column_names import HARMLESS
+from parkingd.formats.lists.header import HEADER_ROWS_MAX, HeaderFinder, has_car
+from parkingd.formats.lists.records import Line, Sheet
 from parkingd.formats.lists.sheets.rows import (
     HIDDEN,
     HIDDEN_SHEET,
     STRUCK,
-    UNCALCULATED,
     UNSEEN_FORMATS,
     SheetRow,
 )
+from parkingd.formats.lists.words import limit_in
+
+MAGIC_BYTES: Final = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
+"""The first bytes of .xlsx and .ods files, and of .xls files."""
 
 _READER: Final = "parkingd.formats.lists.sheets.reader"
 _IMPORT_ROOT: Final = Path(__file__).parents[3]
@@ -53,108 +46,98 @@ table needs about 30 bytes of memory for each byte of its file."""
 _OVER_LIMIT: Final = re.compile("MemoryError|PanicException|File too large")
 """The exceptions with which the child ends at a limit. At the others, a signal ends it."""
 _REMEDY: Final = "copy only the table into a new file, or save it as CSV"
-SHEET_WARNINGS: Final = {
-    HIDDEN: "hidden rows are read like the others: {lines}; delete those that do not apply",
-    STRUCK: "struck-through text is read like other text, in rows {lines}; delete what does not"
-    " apply",
-    UNCALCULATED: "the file lacks the results of formulas, in rows {lines}; recalculate and save"
-    " it in a spreadsheet program",
-    HIDDEN_SHEET: "the sheet that is read is hidden",
-    UNSEEN_FORMATS: "leading zeros, errors and hidden rows cannot be seen in this file;"
-    " save it as .xlsx or CSV",
-}
+_FORMATS_UNSEEN: Final = Coded(
+    "leading zeros, errors and hidden rows cannot be seen in this file; save it as .xlsx or CSV",
+    "formats_unseen",
+)
 
 
-class Workbook(Records):
-    """The sheet with the list."""
+class Workbook:
+    """The sheets that have a list. Hidden sheets count only if no visible one has a list."""
 
-    def __init__(self, source: IO[bytes], choices: Choices, line_break: str = " ") -> None:
-        """Convert the file, and choose its sheet. Raises UsageError."""
-        self._line_break = line_break
-        self._choices = choices
-        self._lines = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
-        weakref.finalize(self, self._lines.close)
-        _convert(source, self._lines)
-        headers, ranks = {}, {}
-        for name, rows in groupby(self._rows(), itemgetter(0)):
-            first = list(islice(rows, HEADER_ROWS_MAX))
-            headers[name] = find_header(
-                ((it.number, self._tidied(it.cells)) for it in first), choices.column_names
-            )
-            ranks[name] = _rank(headers[name], first, choices)
-        by_rank = sorted(ranks, key=ranks.__getitem__, reverse=True)
-        self.sheets = [it for it in by_rank if ranks[it][1] >= min(1, ranks[by_rank[0]][1])]
-        """The sheets that may hold a list. The first one is read."""
-        self.title = next(iter(self.sheets), "")
-        found = headers.get(self.title)
-        self.header, self.names = (found.line, found.names) if found else (0, None)
-        self.form = f"a spreadsheet, sheet {self.title!r}"
-        if len(headers) > 1:
-            self.form += f" of {len(headers)}"
-        self._top = self.header
-        """The first row of the header, which may have two."""
+    def __init__(self, source: IO[bytes], finder: HeaderFinder) -> None:
+        """Convert the file. Raises UsageError."""
+        self._finder = finder
+        self._file = tempfile.TemporaryFile()  # noqa: SIM115 - it lives as long as this object
+        weakref.finalize(self, self._file.close)
+        _convert(source, self._file)
         self.warnings: list[str] = []
-        self._survey()
-        above = takewhile(lambda row: row.number < self._top, self._sheet_rows())
-        self.above = {it.number: list(filter(None, self._tidied(it.cells))) for it in above}
-
-    def blocks(self) -> Iterator[Block]:
-        """The rows of the sheet below its header."""
-        merged = MergedColumns(self.names or (), self._choices)
-        records = (
-            Record(row.number, self.names, self._tidied(merged.cells(row)))
-            for row in self._sheet_rows()
-            if row.number > self.header
-        )
-        return map(block_of, in_blocks(records))
+        found: list[tuple[tuple[bool, bool], Sheet]] = []
+        for name, rows in groupby(self._rows(), itemgetter(0)):
+            first: list[SheetRow] = []
+            filled: set[int] = set()
+            for row in rows:
+                filled.update(compress(count(), row.cells))
+                first += [row] if len(first) < HEADER_ROWS_MAX else []
+            has_list = any(finder.known_count(it.cells) or has_car(it.cells) for it in first)
+            lines = partial(self._lines, name, filled, self._joined_header(first, filled))
+            found.append(((has_list, HIDDEN_SHEET not in first[0].marks), Sheet(lines, name)))
+            if UNSEEN_FORMATS in first[0].marks:
+                self.warnings = [_FORMATS_UNSEEN]
+        has_list, is_visible = max((rank for rank, _ in found), default=(False, False))
+        best = [sheet for rank, sheet in found if rank == (has_list, is_visible)]
+        self.sheets = best if has_list else best[:1]
+        names = ", ".join(repr(it.title) for it in self.sheets)
+        self.form = f"a spreadsheet, sheet {names}" + (f" of {len(found)}" if found[1:] else "")
 
     def _rows(self) -> Iterator[SheetRow]:
-        self._lines.seek(0)
-        return map(SheetRow._make, map(json.loads, self._lines))
+        self._file.seek(0)
+        return map(SheetRow._make, map(json.loads, self._file))
 
-    def _sheet_rows(self) -> Iterator[SheetRow]:
-        return (row for row in self._rows() if row.sheet == self.title)
+    def _lines(
+        self, name: str, filled: Collection[int], replaced: dict[int, list[str]]
+    ) -> Iterator[Line]:
+        """``filled``: the columns that have values. ``replaced``: other cells for some rows."""
+        last = 0
+        for row in (it for it in self._rows() if it.sheet == name):
+            is_lone = sum(map(bool, row.cells)) == 1
+            if row.number > last + 1 or (is_lone and row.spans):  # Both may set a heading apart.
+                yield Line(last, [])
+            cells = replaced.get(last := row.number, row.cells if is_lone else _spread(row, filled))
+            width = max(compress(count(1), cells), default=0)
+            marks = {HIDDEN if it == HIDDEN_SHEET else it for it in row.marks} & {HIDDEN, STRUCK}
+            yield Line(row.number, cells[:width], marks=tuple(sorted(marks)))
 
-    def _tidied(self, cells: list[str]) -> list[str]:
-        return [joined_lines(it, self._line_break) for it in cells]
-
-    def _survey(self) -> None:
-        """Collect the warnings, and complete the names of a header that has merged cells."""
-        marked: dict[str, list[int]] = {}
-        filled: set[int] = set()
-        for row in self._sheet_rows():
-            if row.number > self.header:
-                filled.update(compress(count(), row.cells))
-                for code in row.marks:
-                    marked.setdefault(code, []).append(row.number)
-        for code, numbers in marked.items():
-            values = {"lines": shortened(numbers)} if "{lines}" in SHEET_WARNINGS[code] else {}
-            self.warnings.append(Coded(SHEET_WARNINGS[code].format_map(values), code, **values))
-        if self.names:
-            self._complete_header(filled)
-
-    def _complete_header(self, filled: set[int]) -> None:
-        """``filled``: the columns that have values."""
-        rows = list(islice(self._sheet_rows(), HEADER_ROWS_MAX + 1))
-        names = next(spread(row, filled) for row in rows if row.number == self.header)
+    def _joined_header(self, rows: list[SheetRow], filled: Collection[int]) -> dict[int, list[str]]:
+        """The cells that make one row of a header with merged cells, by the number of the row."""
         for upper, lower in pairwise(rows):
-            if self.header in (upper.number, lower.number) and subdivides(upper, lower):
-                names = joined_names(spread(upper, filled), spread(lower, filled))
-                self._top, self.header = upper.number, lower.number
+            if has_car(upper.cells):
                 break
-        self.names = tuple(self._tidied(names))
+            own = set(compress(count(), lower.cells)) - set(lower.continued)
+            parts = [own.intersection(range(left, right + 1)) for left, right in upper.spans]
+            # Names of both rows' height stand beside wide names that have narrow ones below them.
+            if lower.continued and sum(len(it) for it in parts if len(it) > 1) == len(own):
+                pairs = _spread(upper, filled), _spread(lower, filled)
+                return {upper.number: [], lower.number: joined_names(*pairs, self._finder.field_of)}
+            if sum(map(bool, upper.cells)) == 1 and has_car(lower.cells):
+                is_name = self._finder.known_count(upper.cells)
+                return {upper.number: _spread(upper, filled)} if is_name else {}
+        return {}
 
 
-def _rank(header: Header | None, rows: list[SheetRow], choices: Choices) -> tuple[bool, int]:
-    """How likely the sheet with this header and these first rows is to hold the list."""
-    names = header.names if header else ()
-    if Columns.of(names) or not choices.column_names.isdisjoint(map(folded, names)):
-        rank = 3
-    elif any(has_car(it.cells) for it in rows):
-        rank = 2 if any(map(is_known_name, names)) else 1
-    else:
-        rank = 0
-    return rank > 0 and HIDDEN_SHEET not in rows[0].marks, rank
+def joined_names(
+    upper: Sequence[str], lower: Sequence[str], field_of: Callable[[str], object]
+) -> list[str]:
+    """One name for each column of a header of two rows: ``Plate`` over ``2`` is ``Plate 2``."""
+    names = []
+    for above, below in zip_longest(upper, lower, fillvalue=""):
+        both = f"{above} {below}".strip()
+        is_enough = field_of(below) not in (None, HARMLESS) and not (
+            field_of(both) or limit_in(above)
+        )
+        names.append(below if is_enough or above == below else both)
+    return names
+
+
+def _spread(row: SheetRow, columns: Collection[int]) -> list[str]:
+    """The cells of this row, with each merged value also in those of ``columns`` that it covers.
+    Many reports merge columns only for their layout, and those have no value of their own."""
+    cells = list(row.cells)
+    for left, right in row.spans:
+        for column in range(left + 1, right + 1):
+            if column in columns:
+                cells[column] = cells[left]
+    return cells
 
 
 def _convert(source: IO[bytes], lines: IO[bytes]) -> None:

@@ -9,7 +9,6 @@ from typing import Annotated, Final
 
 from parkingd.protocol.api import outcomes
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
-from parkingd.protocol.api.list_table import ListTable
 from parkingd.protocol.api.outcomes import LaterPeriod
 from parkingd.protocol.values.frozen import frozen
 
@@ -414,26 +413,39 @@ class PreviewedChange:
 
 @frozen
 class ListAnswer:
-    """A possible answer: a line for the argument `columns` or `words`."""
+    """A possible answer, as an argument of the next request."""
 
-    column: str | None
-    word: str | None
+    option: str
+    """``column`` or ``word`` for a line of `columns` or `words`; otherwise the argument itself:
+    ``dates``, ``encoding`` or ``deny``."""
+    subject: str
+    """The column or the word."""
     meaning: str
-    """The field of the column, or the meaning of the word."""
-    example: str
-    """A cell of a column that may have the cars."""
+    """The field of the column, the meaning of the word, or the value of the argument."""
+    others: tuple[str, ...]
+    """The columns that lose this field unless `columns` names them too."""
 
 
 @frozen
 class ListQuestion:
-    """A question about a file whose meaning parkingd does not guess."""
+    """A question about something in a file that is not understood."""
 
+    kind: str
+    """``cars``: which column has the cars; ``column``: what a column means; ``blocks``: whether the
+    file lists blocked cars; ``word``: what a cell means; ``mark``: what a title, a heading, a sheet
+    or the appearance of a row means; ``dates``; or ``encoding``."""
     reason: str
+    advice: str
+    """The flags of ``parkingd-ctl`` that answer it."""
     answers: tuple[ListAnswer, ...]
     column: str | None
-    """The column of the unclear word or of ``values``, if the question has such cells."""
+    """The column that it is about."""
     values: tuple[str, ...]
-    """Some cells that are not understood, and so limit no car."""
+    """The word, the mark or the date, or the rarest cells of the column."""
+    lines: tuple[int, ...]
+    """The first rows that fail without an answer. It is empty if the question refuses the file."""
+    row_count: int
+    """The number of all such rows."""
 
 
 @frozen
@@ -444,8 +456,8 @@ class ListColumn:
     """Its name or number for the argument `columns`."""
     name: str
     """Its name in the header; empty if it has none."""
-    meaning: str
-    """The field that it is read as, or ``ignore``."""
+    meaning: str | None
+    """The field that it is read as, or ``ignore``; None if the column is not understood."""
     example: str
     has_statuses: bool
     """Whether its cells are about access, and not free text."""
@@ -464,13 +476,13 @@ class ListPreview:
     unused: tuple[str, ...]
     """The names of the other columns."""
     warnings: Warnings
-    question: ListQuestion | None
-    """What must be answered before the file can be read. If there is a question, nothing was
-    read."""
-    car_columns: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
-    """The columns that name the cars, each with ``plate`` or ``tag``. To add one, choose all."""
-    offered: Annotated[tuple[tuple[str, str], ...], Form.OBJECT]
-    """The columns without a certain meaning, each with the guess ``holder`` or ``ignore``."""
+    questions: tuple[ListQuestion, ...]
+    """Those that refuse the file come first."""
+    is_refused: bool
+    """Whether nothing can be imported without an answer."""
+    held_removals: int
+    """How many unexpired tickets ``replace`` would remove, if that is too many. They are then not
+    in ``items``. Give this number as ``max_removals`` to confirm."""
     last_removals: int
     """How many of the last ``items`` remove tickets that the file lacks. Omit them if a row has
     failed, because that row may be the holder's new plate."""
@@ -481,13 +493,9 @@ class ListPreview:
     changes: tuple[PreviewedChange, ...]
     unchanged: int
     header: tuple[ListColumn, ...]
-    """Every column, even while there is a question."""
-    doubts: tuple[ListQuestion, ...]
-    """The columns with cells that are not understood, and may be limits. Show ``table`` instead."""
+    """Every column, even if the file is refused."""
     without_car: int
     """How many lines of ``left_out`` are skipped because they have no car."""
-    table: ListTable | None
-    """What a person should check before the import; None while there is a question."""
 
 
 @frozen

@@ -4,11 +4,12 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.formats.documents.traffic import HOUR, PERIODS
-from parkingd.formats.lists.choices import DATE_ORDERS
+from parkingd.formats.lists.choices import CODE_PAGES, DATE_ORDERS
 from parkingd.protocol.api import arguments as types
 from parkingd.protocol.api import commands
 from parkingd.protocol.api.arguments import Argument, Choice, Number, required
 from parkingd.protocol.api.commands import Verb
+from parkingd.protocol.values.limits import ALL_ENTRIES_MAX
 
 VERBS: Final = {name: verb for name, verb in commands.VERBS.items() if verb.roles}
 
@@ -66,7 +67,10 @@ PATH_VERBS: Final = VERBS | {verb.name: verb for verb in (
           Argument("dates", Choice(DATE_ORDERS), "The order in dates"),
           Argument("columns", types.nonempty_text(4_096), "`FIELD=COLUMN`, one on each line"),
           Argument("words", types.nonempty_text(4_096), "`WORD=MEANING`, one on each line"),
+          Argument("encoding", Choice(("utf-8", *CODE_PAGES)), "The encoding of a text file"),
           Argument("replace", types.FLAG, "Make the group equal to the file", default=False),
+          Argument("max_removals", Number(0, ALL_ENTRIES_MAX),
+                   "How many unexpired tickets `replace` may remove"),
           Argument("deny", types.FLAG, "Deny every plate", default=False)),
     _like("journal", "report", "The traffic of each hour, day or month, in the car park's zone",
           "Report", Argument("by", Choice(PERIODS), "The period of a row", default=HOUR),

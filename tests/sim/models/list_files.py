@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from parkingd.protocol.values.limits import ALL_ENTRIES_MAX
 from tests.sim.models import list_reference as model
 from tests.sim.models.list_imports import Import
 from tests.sim.models.list_reference import PERSON
@@ -49,7 +50,10 @@ class File(NamedTuple):
             rows.append(row | ({column: word} if column else {}))
         text = "".join(",".join(it) + "\n" for it in (rows[0], *map(dict.values, rows)))
         text = text.replace("permit", "shared permit")
-        return Import(text, self.group or None, columns, words, self.dialect is DENY, self.replace)
+        named = (it for it in ("group", "reason") if it in rows[0])
+        columns += tuple(f"{it}={it}" for it in named)
+        flags = self.dialect is DENY, self.replace, ALL_ENTRIES_MAX if self.replace else None
+        return Import(text, self.group or None, columns, words, *flags)
 
     def imported(self, listed, day, unfit=(), *, may_remove=True):
         """The list after the import, and the plates whose rows fail. Raises Refused. ``unfit`` has

@@ -26,11 +26,13 @@ class Import(NamedTuple):
     words: tuple[str, ...] = ()
     deny: bool = False
     replace: bool = False
+    max_removals: int | None = None
 
     @property
     def flags(self):
         flags = [f"--column={it}" for it in self.columns] + [f"--word={it}" for it in self.words]
         flags += [f"--group={self.group}"] if self.group else []
+        flags += [f"--max-removals={self.max_removals}"] if self.max_removals else []
         return flags + [f"--{it}" for it in ("deny", "replace") if getattr(self, it)]
 
 
@@ -72,13 +74,22 @@ class Importer(Entrances):
         try:
             with self._clock():
                 found = list_preview(
-                    self.call, content, "list.csv", job.group, None, *choices, job.deny, job.replace
+                    self.call,
+                    content,
+                    "list.csv",
+                    job.group,
+                    None,
+                    *choices,
+                    job.deny,
+                    job.replace,
+                    None,
+                    job.max_removals,
                 )
         except UsageError:
             return None
         if isinstance(found, Trouble):
             return None
-        assert found["question"] is None
+        assert found["questions"] == []
         return found | {"items": list(found["items"]), "changes": list(found["changes"])}
 
     def send(self, route, job, failing=None):

@@ -1,22 +1,17 @@
-"""The rows of an import: one unusual row among many, at any block boundary, and their batches."""
+"""The rows of an import: one unusual row among many, and their batches."""
 
 import io
-from unittest.mock import patch
 
 import pytest
-from hypothesis import example, given, settings
-from hypothesis import strategies as st
 
-from parkingd.formats.lists import json_objects, text_source
+from parkingd.formats.lists import text_source
 from parkingd.formats.lists.car_list import CarList, ListOptions, Row
-from parkingd.formats.lists.car_rows import RowReader
 from parkingd.formats.lists.import_rows import (
     BATCH_BYTES_MAX,
     ROW_BYTES,
     in_batches,
 )
 from parkingd.formats.lists.records import BadRow
-from parkingd.formats.lists.separated import SeparatedText
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 pytestmark = pytest.mark.slow
@@ -52,44 +47,11 @@ def table(header, odd):
     return header + "\n".join(lines)
 
 
-def assert_read_alike(text, block_length=text_source.BLOCK_LENGTH):
-    """Reading a whole block by column gives the same rows as reading it line by line."""
-    with patch.object(text_source, "BLOCK_LENGTH", block_length):
-        split = read(text)
-    with (
-        patch.object(SeparatedText, "_table", return_value=None),
-        patch.object(json_objects, "_table", return_value=None),
-        patch.object(RowReader, "entries", return_value=None),
-    ):
-        assert split == read(text)
-
-
 @pytest.mark.parametrize("line", ODD_LINES)
-def test_an_unusual_row_is_read_alike_by_block_and_by_line(line):
-    assert_read_alike(table("plate,gate,time\n", [(90, line)]))
-
-
-@pytest.mark.parametrize(
-    ("header", "usual", "odd_lines"),
-    [
-        ("plate;gate\n", "K-A {};1", ("SUM;1", "BOSS;1", "TÖL 1;1", "Ж1;1", "A1;1;x", "A1", ";")),
-        ('"plate","gate"\n', '"A {}","1"', ('"A  1","1"', '"A\t1",1', '"A\n1",1', '"A1', "A1,1")),
-        ("plate,gate,date,time\n", "A{},1,1.8.2026,8:00", ("A1,1,,8:00", "A1,1,1.8.2026,NULL")),
-        ("plate,gate,direction\n", "A{},1,in", ("A1,1,out", "A1,1,")),
-        ("plate,gate,time,exit time\n", "A{},1,2026-08-01,", ("A1,1,2026-08-01,2026-08-02",)),
-        (
-            "",
-            '{{"plate": "A{}", "gate": 1}}',
-            ('{"gate": 1, "plate": "B"}', '{"plate": " B", "gate": 1.0}', "{}", "7", "// B", "",
-             '{"plate": "B", "gate": true}', '{"plate": {"text": "B"}, "gate": 1}',
-             '{"plate": "B", "gate": 1} {}', '{"plate": "B\\n1", "gate": 1}'),
-        ),
-    ],
-)  # fmt: skip
-def test_every_form_is_read_alike_by_block_and_by_line(header, usual, odd_lines):
-    first, last = usual.format(7), usual.format(8)
-    for line in (last, *odd_lines):
-        assert_read_alike(f"{header}{first}\n{line}\n{last}\n")
+def test_an_unusual_row_changes_no_other_row(line):
+    _, rows, _ = read(table("plate,gate,time\n", [(90, line)]) + "\n")
+    usual = [it[1:] for it in rows if it[1].startswith("CAR")]
+    assert usual == [(f"CAR{number}", 1 + number % 4, NOON_MS) for number in range(130)]
 
 
 @pytest.mark.parametrize(
@@ -104,17 +66,6 @@ def test_the_plate_of_a_row_with_an_iso_time_is_checked(cell, plate):
     _, rows, _ = read(table("plate,gate,time\n", [(90, f"{cell},1,{NOON}")]))
     assert [row.line for row in rows if isinstance(row, BadRow)] == ([] if plate else [92])
     assert plate is None or rows[90] == Row(92, plate, 1, NOON_MS)
-
-
-@settings(max_examples=60, deadline=None)
-@given(
-    st.sampled_from(("", "plate,gate,time\n", "Cars\n\nplate,gate,time (UTC)\n")),
-    st.lists(st.tuples(st.integers(1, 130), st.sampled_from(ODD_LINES)), max_size=4),
-    st.integers(1, 900),
-)
-@example("plate,gate,time (UTC)\n", [(90, "A1,1,2026-08-01 12:00")], 7)
-def test_a_list_is_read_alike_wherever_its_blocks_end(header, odd, block_length):
-    assert_read_alike(table(header, odd), block_length)
 
 
 def survey(source):

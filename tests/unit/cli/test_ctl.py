@@ -679,7 +679,7 @@ def test_the_same_file_imported_again_is_skipped_row_by_row(
     assert (again.status, again.json["accepted"], again.json["skipped"]) == (0, 0, 5_250)
 
 
-def test_an_unclear_word_in_a_pipe_records_nothing_and_an_ignored_row_has_its_reason(
+def test_an_unclear_word_in_a_pipe_fails_its_row_and_an_ignored_row_has_its_reason(
     ctl: Ctl, server: RunningServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def run(*flags: str) -> Run:
@@ -688,13 +688,13 @@ def test_an_unclear_word_in_a_pipe_records_nothing_and_an_ignored_row_has_its_re
         return ctl("import", "-", *flags)
 
     refused = run()
-    assert (refused.status, rows_of(server)) == (1, 0)
+    assert (refused.status, rows_of(server)) == (1, 1)
     assert '--word "no entry"=in' in refused.err
     plain = run("--word", "no entry=ignore")
-    assert "-:3: skipped: --word ignores 'no entry'" in plain.err
+    assert "-:3: skipped: --word ignores it" in plain.err
     assert "skipped_rows" not in plain.out
     skipped = run("--word", "no entry=ignore", "--json").json["skipped_rows"]
-    assert skipped == [{"reason": "--word ignores 'no entry'", "lines": [3]}]
+    assert skipped == [{"reason": "--word ignores it", "lines": [3]}]
 
 
 def test_an_import_reads_standard_input(
@@ -724,7 +724,7 @@ def test_a_dry_run_prints_the_detected_format_and_records_nothing(
     run = ctl("import", str(tmp_path / "cars.csv"), "--dry-run")
     assert run.status == 0
     assert "plate from 'Kennzeichen', gate from 'Tor'" in run.err
-    assert "unused columns: Farbe" in run.err
+    assert "not used: Farbe" in run.err
     assert "2 cars can be read; nothing was recorded" in run.err
     answer = ctl("import", str(tmp_path / "cars.csv"), "--dry-run", "--json").json
     assert (answer["accepted"], answer["readable"]) == (0, 2)
@@ -860,48 +860,23 @@ def test_a_file_of_known_plates_is_imported(
 ) -> None:
     file = tmp_path / "season.csv"
     lines = [f"CAR{number};{'x' * 180};" for number in range(1_200)]
-    file.write_text("\n".join(["Kennzeichen;Notiz;Gruppe", *lines, ";cut", "A1;;staff", ";;staff"]))
+    file.write_text(
+        "\n".join(["Kennzeichen;Notiz;Gruppe", *lines, "TBD;;", "A1;;staff", ";;staff"])
+    )
     dry = ctl("list", "import", str(file), "--group", "season", "--dry-run")
     assert dry.status == 1
-    assert "Gruppe, as group: (empty) 1200, staff 1" in dry.err
+    assert "group from 'Gruppe'" in dry.err
     assert "line 2: CAR0 is known, in group season" in dry.err
     assert "1201 plates can be read; the list was not changed" in dry.err
-    assert f"{file}:1202: the plate is missing" in dry.err
+    assert f"{file}:1202: 'TBD' is a placeholder" in dry.err
     assert "1 without a car" in dry.err
-    assert [type(command).__name__ for command in server.node.seen] == ["ReadList"]
+    assert [type(command).__name__ for command in server.node.seen] == ["ReadList", "ReadLot"]
     run = ctl("list", "import", str(file), "--group", "season", "--until", "30d", "--json")
     assert (run.status, run.json["accepted"], run.json["failed_count"]) == (1, 1_201, 1)
     assert run.json["skipped_rows"] == [{"reason": "the row has no car", "lines": [1_204]}]
-    sent = [row for command in server.node.seen[2:] for row in command.rows]  # type: ignore[union-attr]
+    sent = [row for command in server.node.seen[4:] for row in command.rows]  # type: ignore[union-attr]
     assert [row.group for row in sent] == ["season"] * 1_200 + ["staff"]
     assert all(row.until_ms for row in sent)
-
-
-@pytest.mark.usefixtures("server")
-def test_people_get_the_table_and_programs_also_get_the_codes(ctl: Ctl, tmp_path: Path) -> None:
-    file = tmp_path / "season.csv"
-    file.write_text("UID,On hold\n84B8C801,no\n84B8C802,no\n84B8C803,yes")
-    run = ctl("list", "import", str(file))
-    assert "    On hold, not used: no 2, yes 1\n" in run.err
-    assert ("warning" in run.err, "On hold" in run.out) == (False, False)
-    found = ctl("list", "import", str(file), "--json").json
-    codes = [it["code"] for it in found["remarks"]]
-    assert codes == ["unused_columns", "read_as_tags", "column_in_doubt"]
-    assert found["table"]["columns"][1] == {
-        "column": "On hold",
-        "name": "On hold",
-        "meaning": "ignore",
-        "values": [{"value": "no", "count": 2}, {"value": "yes", "count": 1}],
-        "omitted": 0,
-    }
-
-
-def test_a_refused_list_shows_the_table_below_its_questions(ctl: Ctl, tmp_path: Path) -> None:
-    file = tmp_path / "season.csv"
-    file.write_text("Car,On hold\n5JKL012,no\n4MNO345,yes")
-    run = ctl("list", "import", str(file))
-    assert run.status == 2
-    assert run.err.index("--column plate=Car") < run.err.index("On hold, not used: no, yes")
 
 
 @pytest.mark.slow

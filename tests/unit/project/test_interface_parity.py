@@ -72,6 +72,7 @@ PART_OF_PLATE = ("--region", "--no-plate")
 FILES_AND_OUTPUT = (
     "--dry-run",
     "--replace",
+    "--max-removals",
     "--ending",
     "--yes",
     "--dates",

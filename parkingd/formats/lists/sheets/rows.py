@@ -5,17 +5,17 @@ from datetime import date, datetime, time
 from itertools import zip_longest
 from typing import Final, NamedTuple
 
-from parkingd.formats.lists.sheets.appearance import NO_RESULT, TOO_LONG, Appearance, MergedRange
+from parkingd.formats.lists.sheets.appearance import TOO_LONG, Appearance, MergedRange
 from parkingd.formats.lists.sheets.numbers import number_text
 
 CELL_LENGTH_MAX: Final = 32_767
 """The limit of Excel."""
 
+HIDDEN: Final = "hidden"
+STRUCK: Final = "struck-through"
+"""These two marks are words that ``--word`` explains."""
 HIDDEN_SHEET: Final = "sheet_hidden"
 UNSEEN_FORMATS: Final = "formats_unseen"
-HIDDEN: Final = "rows_hidden"
-STRUCK: Final = "rows_struck"
-UNCALCULATED: Final = "formulas_without_result"
 
 
 class SheetRow(NamedTuple):
@@ -31,7 +31,7 @@ class SheetRow(NamedTuple):
     continued: list[int]
     """The columns whose value comes from a range that begins above."""
     marks: list[str]
-    """The codes of the warnings that apply."""
+    """Those of the four marks above that apply."""
 
 
 def shown_rows(
@@ -55,11 +55,7 @@ def shown_rows(
             continue
         for merged, text in begun.items():
             cells[merged.left] = text
-        marks = {
-            HIDDEN: row in appearance.hidden_rows,
-            STRUCK: row in appearance.struck_rows,
-            UNCALCULATED: NO_RESULT in cells,
-        }
+        marks = {HIDDEN: row in appearance.hidden_rows, STRUCK: row in appearance.struck_rows}
         spans = [(it.left, min(it.right, len(cells) - 1)) for it in begun if it.right > it.left]
         continued = [it.left for it in begun if it.top < row]
         yield SheetRow(sheet, row + 1, cells, spans, continued, list(filter(marks.get, marks)))

@@ -125,7 +125,7 @@ def test_a_booking_survives_an_import_of_the_export_and_a_new_plate(tmp_path):
     a.book(1, 6)
     desk, file = Entrances(a.box), tmp_path / "list.csv"
     rows = [f"{PLATE},{it['group']},{it['valid_from']},{it['until']},new" for it in _parts(a)]
-    file.write_text("\n".join(["plate,group,from,until,reason", *rows]))
+    file.write_text("\n".join(["plate,group,from,until,note", *rows]))
     desk.ctl("list", "import", file, "--group", "hotel", "--replace")
     a.box.ask(MoveTicket(PLATE, "M77"), Change)
     assert a.box.ask(UnlistPlate("M77", a.ms(1), "hotel"), Change).warnings == ()

@@ -114,17 +114,9 @@ def test_rows_over_http_warn_once_and_are_stored_in_canonical_form(node, count):
 
 
 @pytest.mark.parametrize("mode", [(), ("--dry-run",)])
-@pytest.mark.parametrize(
-    ("cells", "flags"),
-    [
-        (",", ("--hours", "9-5", "--until", "2569-11-15")),
-        ("9-5,2569-11-15", ()),
-        ("9-5,2569-11-15", ("--hours", "9-5", "--until", "2569-11-15")),
-    ],
-)
-def test_an_import_warns_once_of_its_cells_and_flags(node, tmp_path, cells, flags, mode):
-    (file := tmp_path / "list.csv").write_text(f"plate,hours,until\nAB1,{cells}\nAB2,,\n")
-    answer = node.ctl("list", "import", file, *flags, *mode)
+def test_an_import_warns_once_of_its_flags(node, tmp_path, mode):
+    (file := tmp_path / "list.csv").write_text("plate,hours,until\nAB1,,\nAB2,,\n")
+    answer = node.ctl("list", "import", file, "--hours", "9-5", "--until", "2569-11-15", *mode)
     assert values(answer, HOURS) == [NINE_TO_FIVE]
     assert values(answer, END) == [{"ends": "2569-11-15"}]
 

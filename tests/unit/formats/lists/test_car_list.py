@@ -31,7 +31,7 @@ def test_rows_without_a_header_are_plate_gate_and_perhaps_a_time() -> None:
     ]
 
 
-def test_a_header_names_the_columns_and_unknown_ones_are_ignored() -> None:
+def test_a_header_names_the_columns_and_harmless_ones_are_not_used() -> None:
     text = "gate,colour,Plate,time\r\n1,red,A,2026-08-01T14:00:00.5+02:00\r\n2,blue,B,\r\n"
     assert rows(text) == [Row(2, "A", 1, NOON_MS + 500), Row(3, "B", 2, None)]
 
@@ -40,7 +40,7 @@ def test_quotes_are_removed() -> None:
     assert rows('"A ""1""",1\n"B",2') == [Row(1, 'A "1"', 1, None), Row(2, "B", 2, None)]
 
 
-def test_json_lines_are_read_and_unknown_keys_are_ignored() -> None:
+def test_json_lines_are_read_and_an_empty_unknown_key_is_not_used() -> None:
     first = '{"plate": "A", "gate": 1, "time": "2026-08-01T12:00:00Z", "x": []}'
     second = '{"gate": 2, "plate": "B", "time": null}'
     assert rows(f"{first}\n\n{second}") == [Row(1, "A", 1, NOON_MS), Row(3, "B", 2, None)]
@@ -64,13 +64,12 @@ def test_an_empty_file_has_no_rows() -> None:
     "text",
     [
         "A",
-        "A,1,2026-08-01T12:00:00Z,more",
         ",1",
         "A,0",
         "A,-1",
-        "A,x",
+        "AB123,x",
         "A,99999999999999999999",
-        "A,²",
+        "AB123,²",
         "A,1,yesterday",
         "A,1,12:00",
         "A,1,1969-12-31T23:59:59Z",
@@ -108,9 +107,9 @@ def test_an_invalid_json_line_fails_alone(text: str) -> None:
     assert (first.line, last.line) == (1, 3)
 
 
-def test_a_region_with_half_a_surrogate_pair_is_left_out() -> None:
+def test_a_region_with_half_a_surrogate_pair_fails_its_row() -> None:
     (row,) = rows('{"plate": "A1", "region": "D\\ud800", "gate": 1}\n')
-    assert row == Row(1, "A1", 1, None)
+    assert isinstance(row, BadRow)
 
 
 def test_an_overlong_line_fails_alone() -> None:
@@ -156,7 +155,6 @@ def test_a_table_is_read_as_people_and_spreadsheets_save_it(text: str, encoding:
         "license_plate,lane,timestamp",
         "Licence Plate,Gate No.,Entry time",
         "Kennzeichen,Tor,Einfahrt",
-        "Kennzeichen,Einfahrt,Zeit",
         "Immatriculation,Voie,Date et heure",
         "Matrícula,Puerta,Fecha y hora",
         "Targa,Varco,Data/Ora",
@@ -191,16 +189,19 @@ def test_the_code_page_detected_from_the_header_applies_to_the_plates() -> None:
 
 def test_letters_of_an_unknown_code_page_are_not_guessed() -> None:
     text = "plate,gate\nА 123 ВС,1\nB2,1\n".encode("cp1251")
-    bad, good = rows(text)
+    found = cars(text)
+    bad, good = found.rows()
     assert isinstance(bad, BadRow)
-    assert "--encoding" in bad.reason
+    assert "--encoding" in found.questions.text()[0]
     assert good == Row(3, "B2", 1, None)
     assert rows(text, encoding="cp1251")[0] == Row(2, "А 123 ВС", 1, None)
     assert rows("plate,gate\nMÜ-AB 1,1\n".encode("cp1252")) == [Row(2, "MÜ-AB 1", 1, None)]
 
 
 def test_an_undecodable_byte_fails_only_its_row() -> None:
-    bad, good = rows("plate,gate\nMü1".encode() + b"\xfc" + ",1\nMÜ2,1\n".encode())
+    bad, good = rows(
+        "plate,gate\nMü1".encode() + b"\xfc" + ",1\nMÜ2,1\n".encode(), encoding="utf-8"
+    )
     assert isinstance(bad, BadRow)
     assert good == Row(3, "MÜ2", 1, None)
 
@@ -211,7 +212,7 @@ def test_an_undecodable_byte_fails_only_its_row() -> None:
         '[{"plate": "A1", "gate": 1}, {"plate": "B2", "gate": 2}]',
         '[\n {"plate": "A1",\n "gate": 1},\n {"plate": "B2", "gate": "2"}\n]\n',
         '{"count": 2, "items": [{"plate": "A1", "gate": 1}, {"plate": "B2", "gate": 2.0}]}',
-        '{"plate": "A1", "gate": "1"},\n{"PLATE": "B2", "lane": 2}\n',
+        '{"plate": "A1", "gate": "1"},\n{"gate": 2, "plate": "B2"}\n',
         '// made yesterday\n{"plate": "A1", "gate": 1}\n\n{"plate": "B2", "gate": 2, "box": [1]}\n',
     ],
 )
@@ -267,10 +268,9 @@ def test_a_column_with_the_region_keeps_equal_plates_apart(name: str) -> None:
     assert cars(text).detected.columns["region"] == name
 
 
-def test_a_type_column_without_directions_is_unused() -> None:
+def test_a_type_that_is_a_group_is_no_direction() -> None:
     found = cars("plate,gate,type\nA1,1,visitor\n")
     assert list(found.rows()) == [Row(2, "A1", 1, None)]
-    assert found.detected.unused == ("type",)
 
 
 @pytest.mark.parametrize(
@@ -292,23 +292,35 @@ def test_the_date_order_is_inferred_from_all_dates(other: str, given: str | None
 @pytest.mark.parametrize(
     ("text", "cause"),
     [
-        ("plate,gate,time\nA1,1,02/01/2026\n", "day or the month"),
-        ("plate,gate,time\nA1,1,02/01/2026\nB,1,13/01/2026\nC,1,01/13/2026\n", "day or the month"),
         ("plate,colour\nA1,red\n", "no gate column among"),
         ("colour,gate\nred,1st\n", "no plate column among: colour, gate"),
         (
             "Parkhaus Nord\nTicket;Spur;Einfahrt\n4711;1;14.08.2026 07:52\n",
             "no plate column among: Ticket, Spur, Einfahrt",
         ),
-        ("%PDF-1.7\n", "a PDF"),
+        ("%PDF-1.7\n", "not text, but application/pdf"),
         ('[{"plate": "A1"', "not JSON"),
         ('[{"car": "A1"}]', "no plate"),
         ("PK\x03\x04 and nothing", "cannot read the spreadsheet"),
     ],
 )
 def test_an_ambiguous_or_unreadable_list_is_refused_as_a_whole(text: str, cause: str) -> None:
-    with pytest.raises(UsageError, match=cause):
+    with pytest.raises(UsageError) as refused:
         rows(text)
+    assert cause in f"{refused.value} {refused.value.hint}"
+
+
+@pytest.mark.parametrize("others", ["", "B,1,13/01/2026\nC,1,01/13/2026\n"])
+def test_an_ambiguous_date_fails_only_its_row(others: str) -> None:
+    found = cars(f"plate,gate,time\nA1,1,02/01/2026\nA2,1,\n{others}")
+    assert [it.line for it in found.rows() if isinstance(it, BadRow)] == [2]
+    assert found.questions.text()[0].endswith("--dates day-first or --dates month-first")
+
+
+def test_a_last_row_that_is_cut_off_fails() -> None:
+    text = "plate,gate,time,exit time\nA1,1,2026-08-01 08:00"
+    assert rows(text)[0].reason.code == "row_cut_off"
+    assert isinstance(rows(f"{text}\n")[0], Row)
 
 
 @pytest.mark.parametrize(
@@ -337,13 +349,15 @@ def test_a_row_that_is_refused_names_the_cause(text: str, cause: str) -> None:
 
 
 def test_the_detected_format_and_unused_columns_are_reported() -> None:
-    found = cars("My cars\nplate,gate,weather,colour\nA1,1,12:00,red\nSum,1,,\n")
+    found = cars("My cars\nplate,gate,make,colour\nA1,1,Fiat,red\nSum,1,,\n")
     detected = found.detected
-    assert (detected.header, detected.unused) == (2, ("weather", "colour"))
+    assert (detected.header, detected.unused) == (2, ("make", "colour"))
     assert detected.columns == {"plate": "plate", "gate": "gate"}
     assert detected.first == Row(3, "A1", 1, None)
     assert list(found.rows()) == [Row(3, "A1", 1, None)]
-    assert found.warnings() == ["not read as cars: line 1 ('My cars'), line 4 ('Sum')"]
+    assert found.warnings() == [
+        "not read as a plate: line 1 ('My cars'), line 4 ('Sum 1'); 2 in all"
+    ]
 
 
 def test_white_space_and_unicode_normalisation_do_not_change_a_row() -> None:
@@ -371,20 +385,10 @@ def test_a_field_in_quotes_may_have_several_lines() -> None:
         '{"plate": "J0", "ga\n{"plate": "A1", "gate": 1}\n',
         '{"plate": "J0"}\n{"plate": "A1", "gate": 1}\n',
         '{"notes": [{"a": 1}]}\n{"plate": "A1", "gate": 1}\n',
-        '{"plate": "A1", "gate": 1, "timestamp": 17}\n',
-        "plate,gate,date\nA1,1,Monday\n",
-        "plate,gate,date\nA1,1,01/08/2026\n",
         "plate,lane,gate\nA1,left,1\n",
-        "plate,gate,status\nB1,2,unpaid\nA1,1,paid\n",
         "plate,gate,time\nB1,2,01/08/2026\nA1,1,\n",
         "A1,1\nREG,2\n",
     ],
 )
-def test_a_row_that_0_1_0_recorded_is_read(text: str) -> None:
+def test_a_good_row_is_read_beside_a_bad_one(text: str) -> None:
     assert ("A1", 1, None) in [row[1:] for row in rows(text)]
-
-
-def test_a_row_that_is_read_without_a_column_causes_a_warning() -> None:
-    found = cars("plate,gate,date\nSUM 123,1,\nA1,1,Monday\n")
-    assert [row.plate for row in found.rows()] == ["SUM 123", "A1"]
-    assert "time were read: line 3 (the time 'Monday'" in found.warnings()[-1]

@@ -1,4 +1,4 @@
-"""Every list of cars is understood, or is refused with the flag that settles it."""
+"""Every list of cars is understood, or causes a question with the flag that answers it."""
 
 import io
 import shlex
@@ -34,10 +34,14 @@ def inside(text: str, flags: str = "") -> list[str]:
     return [plate for plate, row in last.items() if isinstance(row, Row)]
 
 
-def refusal(text: str, flags: str = "") -> str:
-    with pytest.raises(UsageError) as caught:
-        cars(text, flags)
-    return f"{caught.value}; {caught.value.hint}"
+def asked(text: str, flags: str = "") -> str:
+    """The questions, whether they refuse the list or fail some of its rows."""
+    try:
+        found = cars(text, flags)
+    except UsageError as error:
+        return f"{error}; {error.hint}"
+    list(found.rows())
+    return "\n".join(found.questions.text())
 
 
 def log(column: str, came: str, left: str) -> str:
@@ -71,6 +75,9 @@ def stays(names: str, came: str = "CAME", left: str = "LEFT", none: str = "") ->
         *(stays("time,exit_time", none=it) for it in ("None", "NULL", "NaT", "N/A", "-", r"\N")),
         '{"plate":"QA11","gate":1,"event":{"direction":"out"}}\n{"plate":"QB22","gate":1}\n',
         "license,plate,gate\n2019-01-02,QB22,1\n",
+        log("way", "in", "out").partition("\n")[2],
+        "plate,gate\nQA11,Main\nQB22,Main\nQA11,North Exit\n",
+        stays("time,exit_time,Xyz,status", left="LEFT,7,odd", none=",8,"),
     ],
 )
 def test_a_car_that_left_is_not_inside(text: str) -> None:
@@ -91,18 +98,19 @@ def test_a_car_that_left_is_not_inside(text: str) -> None:
         (log("status", "A", "X"), "--word A=in", "--word A=in --word X=out"),
         (
             log("status", "active", "$done"),
-            "'$done' (line 4)",
+            "--word '$done'=out",
             "--word active=in --word '$done'=out",
         ),
+        (log("direction,event", "in,entry", "in,exit"), "--word exit=out", "--word exit=out"),
         (
-            log("Exited", "no", "yes"),
-            "--column direction=Exited",
-            "--column direction=Exited --word no=in --word yes=out",
+            log("direction,note", "in,", "in,has left by the exit"),
+            "note",
+            "--word 'has left by the exit'=out",
         ),
         (
-            log("direction,lane", "in,Entry", "in,Exit"),
-            "--column direction=lane",
-            "--column direction=lane",
+            log("direction,status", "in,Authorized", "out,Banned"),
+            "Banned=ignore",
+            "--word Banned=out",
         ),
         (
             stays("time,Expected exit"),
@@ -120,7 +128,7 @@ def test_a_car_that_left_is_not_inside(text: str) -> None:
         *(
             (
                 f"plate,gate,{name}\nQA11,1,{no}\nQB22,1,{yes}\n",
-                f"{no!r} (line 2)",
+                f"--word {no}=out",
                 f"--word {no}=out --word {yes}=in",
             )
             for name, no, yes in (
@@ -130,30 +138,34 @@ def test_a_car_that_left_is_not_inside(text: str) -> None:
                 ("status", "released", "parked"),
             )
         ),
-        ("plate,gate,side\nQB22,1,left\n", "--column ignore=side", "--column ignore=side"),
-        (log("inside", "true", "false"), "--word true=in", "--word true=in --word false=out"),
+        ("plate,gate,side\nQB22,1,left\n", "--column direction=side", "--column ignore=side"),
+        (log("inside", "true", "false"), "--word false=out", "--word false=out"),
         (stays("Saapui,Poistui"), "--column time=Saapui", "--column time=3 --column exit-time=4"),
         (
             log("way", "in", "out").replace("plate", "Car ID"),
             '--column plate="Car ID"',
             '--column plate="Car ID"',
         ),
-        ("Kdy,Auto\nCAME,QB22\n", "--column plate=Auto", "--column plate=Auto --gate 1"),
-        ("Kdy,Auto\nCAME,QB22\n", "--column plate=Auto", "--column plate=2 --gate 1"),
-        (log("way", "in", "out").partition("\n")[2], "--column plate=1", "--column direction=4"),
         (
-            "QA11,1,in\nQB22,1,in\nQA11,1,out\n",
-            "--column plate=1",
-            "--column plate=1 --column gate=2",
+            "Kdy,Auto\nCAME,QB22\n",
+            "--column plate=Auto",
+            "--column plate=Auto --column time=Kdy --gate 1",
         ),
-        ("plate,gate\nQA11,Main\nQB22,Main\nQA11,North Exit\n", "--word Main=in", "--word Main=in"),
+        (
+            "Kdy,Auto\nCAME,QB22\n",
+            "--column plate=Auto",
+            "--column plate=2 --column time=1 --gate 1",
+        ),
+        (
+            "QA11,1,CAME,I\nQB22,1,CAME,I\nQA11,1,LEFT,O\n",
+            "direction=4",
+            "--word I=in --word O=out",
+        ),
         ('{"car": "QB22", "gate": 1}', "--column plate=car", "--column plate=car"),
     ],
 )
-def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(
-    text: str, hint: str, flags: str
-) -> None:
-    assert hint in refusal(text)
+def test_a_question_names_the_flag_that_answers_it(text: str, hint: str, flags: str) -> None:
+    assert hint in asked(text)
     assert inside(text, flags) == ["QB22"]
 
 
@@ -162,29 +174,27 @@ def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(
     [
         "plate,gate,state\nQA11,1,IN\nQB22,1,UT\n",
         "plate,gate,type,colour\nQA11,1,car,red\nQB22,1,van,blue\n",
-        "plate,gate,note\nQA11,1,pays at the exit\nQB22,1,a guest\nQB22,1,\nQB22,1,again\n",
+        "plate,gate,note\nQA11,1,pays at the desk\nQB22,1,a guest\nQB22,1,\nQB22,1,again\n",
         "plate,gate,time,updated_at,department\nQA11,1,CAME,LEFT,Sales\nQB22,1,CAME,,IT\n",
-        "plate,gate,time,server\nQA11,1,CAME,CAME:02\nQB22,1,LEFT,LEFT:01\n",
         "plate,gate,exit_time,exit_gate\nQA11,1,,\nQB22,1,,\n",
         "plate,gate,event\nQA11,1,ANPR\nQB22,1,ANPR\n",
         "plate,gate\nQA11,1\nplate,gate\nQB22,1\n",
         '{"plate":"QA11","gate":1,"box":[{"left":1}]}\n{"plate":"QB22","gate":1,"box":[{"left":2}]}',
-        "plate,gate,status\nQA11,1,entered\nQB22,1,paid\n",
         "plate,gate,status\nQA11,1,in (unpaid)\nQB22,1,overstay\n",
         "plate,gate,event\nQA11,1,ANPR\nQB22,1,manual entry\n",
-        "plate,gate,inside,active,out_of_state\nQA11,1,true,true,no\nQB22,1,true,true,yes\n",
-        "plate,gate,time,paid_until\nQA11,1,CAME,LEFT\nQB22,1,CAME,\n",
+        "plate,gate,inside,active\nQA11,1,true,true\nQB22,1,true,true\n",
     ],
 )
 def test_a_column_that_says_nothing_about_exits_refuses_no_list(text: str) -> None:
     assert inside(text) == ["QA11", "QB22"]
 
 
-def test_an_unknown_word_far_down_refuses_the_list_and_may_be_ignored() -> None:
+def test_an_unknown_word_far_down_fails_only_its_row_and_may_be_ignored() -> None:
     text = "plate,gate,status\n" + "".join(f"Q{n},1,IN\n" for n in range(1_200)) + "Q7,1,towed\n"
-    assert "'towed' (line 1202)" in refusal(text)
+    assert "'towed' in the column 'status' is not understood (line 1202)" in asked(text)
+    assert [it.line for it in cars(text).rows() if isinstance(it, BadRow)] == [1202]
     *_, last = cars(text, "--word towed=ignore").rows()
-    assert last == SkippedRow(1202, "--word ignores 'towed'")
+    assert last == SkippedRow(1202, "--word ignores it")
     assert cars(text, "--column ignore=status").detected.columns.keys() == {"plate", "gate"}
 
 
@@ -199,7 +209,7 @@ def test_an_unknown_word_far_down_refuses_the_list_and_may_be_ignored() -> None:
     ],
 )
 def test_an_invalid_choice_is_refused(flags: str, cause: str) -> None:
-    assert cause in refusal("plate,gate\nQA11,1\n", flags)
+    assert cause in asked("plate,gate\nQA11,1\n", flags)
 
 
 @pytest.mark.parametrize(
@@ -270,7 +280,7 @@ PUBLIC_LOGS = {
         "CAME:00,DEPLOYMENT,QA11,ann,Van,V-07,,\nCAME:30,DEPLOYMENT,QB22,bo,Car,C-04,,\n"
         "LEFT:00,CLEARANCE,QA11,ann,Van,V-07,$20.00,9h 30m 0s\n",
         "--word DEPLOYMENT=in",
-        "--word DEPLOYMENT=in --word CLEARANCE=out",
+        "--word DEPLOYMENT=in --word CLEARANCE=out --column ignore=Duration",
     ),
     "github.com/Chiesa14/parking-management-system, plates_log.csv": (
         "Plate Number,Payment Status,Timestamp\nQB22,0,CAME:00\nQB22,0,CAME:11\nQB22,0,LEFT:00\n",
@@ -291,13 +301,13 @@ PUBLIC_LOGS = {
     "github.com/godwin-stanes/AI_ANPR_PROJECT, vehicle_log.csv": (
         "id,plate,status,timestamp,image,source\n1,QB22,UNKNOWN,CAME:00,1_QB22.jpg,upload\n"
         "2,QB22,UNKNOWN,CAME:40,,test\n3,QB22,WHITELIST,LEFT:00,3_QB22.jpg,upload\n",
-        "",
-        "",
+        "--word UNKNOWN=in",
+        "--word UNKNOWN=in",
     ),
     "github.com/tramhenrry1611-droid/ParkingUED, as LogHandler.java writes it": (
         "QA11,IN,2026-08-01T08:00:01.5\nQB22,IN,2026-08-01T08:03:00\nQA11,OUT,2026-08-01T17:30\n",
-        "--column plate=1",
-        "--column plate=1",
+        "",
+        "",
     ),
     "github.com/NNGOCSONK3/License-Plate-Recognition, the header of parking_log.csv": (
         "Loai,ThoiGian,BienSo,RFID_UID,ViTri\n"
@@ -314,8 +324,8 @@ PUBLIC_LOGS = {
 
 
 @pytest.mark.parametrize("source", PUBLIC_LOGS)
-def test_a_public_log_is_understood_or_refused_with_the_cause(source: str) -> None:
+def test_a_public_log_is_understood_or_causes_a_question(source: str) -> None:
     text, hint, flags = PUBLIC_LOGS[source]
-    assert not hint or hint in refusal(text, "--gate 1")
+    assert not hint or hint in asked(text, "--gate 1")
     assert inside(text, f"--gate 1 {flags}") == ["QB22"]
     assert all(row.at_ms for row in cars(text, f"--gate 1 {flags}").rows())

@@ -6,10 +6,11 @@ import pytest
 
 from parkingd.errors import UsageError
 from parkingd.formats.lists.car_list import CarList, ListOptions
-from parkingd.formats.lists.choices import CARS, Choices
-from parkingd.formats.lists.header import find_header
-from parkingd.formats.lists.opening import open_records
-from tests.unit.formats.lists.reading import denials, known
+from parkingd.formats.lists.choices import CARS, NO_CHOICES, Choices
+from parkingd.formats.lists.column_names import TICKETS
+from parkingd.formats.lists.list_file import ListFile
+from tests.support.workbooks import workbook
+from tests.unit.formats.lists.reading import denials, known, local_ms, plates, refusal
 
 
 @pytest.mark.parametrize(
@@ -25,25 +26,27 @@ from tests.unit.formats.lists.reading import denials, known
         ("Owner,Car\nExample Ltd,ZOE", 1),
         ("Garage 2, as of 3 March\nWer;Auto\nFlat 1;7ABC123", 2),
         ("Printed,2026-01-01\nAuto,Zu\n7ABC123,2027-01-01", 2),
-        ("Kennzeichen\nAuto,Gesperrt\n7ABC123,ja", 2),
         ("PERMITS 2026\nAuto,Zu\n7ABC123,ja", 2),
-        ('Auto,"Valid\nuntil"\n7ABC123,2027-01-01', 2),
+        ('Auto,"Valid\nuntil"\n7ABC123,2027-01-01', 1),
         ("Bil\tUntil\n7ABC123, 8DEF456\t\n1ABC123, 2DEF456\t\n3ABC123\t2027-01-01\nA1, B2\t", 1),
-        ("Residents\nAuto\n7ABC123", 2),
         ("7ABC123,Reg,blocked\n8DEF456,Guest,", 0),
         ("7ABC123,Tenant,Permit\nZOE,Tenant,Permit\n8DEF456,Guest,", 0),
         ("ZOE,2027-01-01\n7ABC123,2027-01-02", 0),
         ("Flat 1,ZOE\nFlat 2,7ABC123", 0),
         ("Flat 1,,no\nFlat 2,7ABC123,no", 0),
         ("Flat 1,no car,yes\nFlat 2,7ABC123,no", 0),
-        ("REG 1,Example Ltd\n7ABC123,Sample Ltd", 0),
+        ("Residents\nAuto\n7ABC123", 0),
+        ("A1,1\nREG,2", 0),
+        ("AB12CDE,Anna\nZOE,Reg\nFG34HIJ,Bob", 0),
+        ("Residents,Car\nPlate,Car\nAB12CDE,FG34HIJ", 2),
+        ("QZ4711\nCar,Valid until\nAB12CDE,2027-12-31", 2),
         ("HELLO1\n7ABC123", 0),
         ("ZOE\nMAX\n7ABC123", 0),
     ],
 )
 def test_the_header_is_found(text, line):
-    records, _ = open_records(io.BytesIO(text.encode()), None)
-    assert records.header == line
+    file = ListFile(io.BytesIO(text.encode()), "-", None, NO_CHOICES, TICKETS)
+    assert {table.header for table, _ in file.blocks()} == {line}
 
 
 @pytest.mark.parametrize("flag", ["plate=2", "plate=Car"])
@@ -68,16 +71,59 @@ def test_a_vanity_plate_at_a_named_gate_is_a_car():
     assert [row[:3] for row in cars.rows()] == [(1, "ZOE", 1), (2, "7ABC123", 2)]
 
 
-def test_a_chosen_name_does_not_move_a_header_that_has_known_names():
-    rows = [(1, ["Residents", "Car"]), (2, ["Plate", "Car"]), (3, ["AB12CDE", "FG34HIJ"])]
-    assert find_header(rows, {"car"}).line == 2
+@pytest.mark.parametrize("is_sheet", [False, True])
+@pytest.mark.parametrize("count", [1, 40])
+@pytest.mark.parametrize("heading", [[], [["Contractors"]]])
+def test_a_second_header_has_its_own_columns(is_sheet, count, heading):
+    first = [["Example Ltd", f"ABC{100 + n}"] for n in range(count)]
+    second = [["Plate", "Name", "Valid until"], ["XYZ100", "Sample Ltd", "2020-12-31"]]
+    rows = [["Name", "Plate"], *first, [], *heading, *second]
+    file = known(workbook(rows).getvalue() if is_sheet else "\n".join(map(",".join, rows)))
+    expected = [*((it[1], None) for it in first), ("XYZ100", local_ms("2021-01-01"))]
+    assert [(it.plate, it.until_ms) for it in file.rows] == expected
+    assert [it.values["count"] for it in file.warnings] == [1 + len(heading)]
 
 
-def test_a_narrower_row_with_a_code_above_known_names_is_a_title():
-    rows = [(1, ["QZ4711"]), (2, ["Car", "Valid until"]), (3, ["AB12CDE", "2027-12-31"])]
-    assert find_header(rows).line == 2
+@pytest.mark.parametrize("name", ["Plate", "PLATE"])
+@pytest.mark.parametrize("columns", [(), ("ignore=Rst",)])
+def test_every_table_is_read_whichever_has_a_chosen_name(name, columns):
+    text = f"{name},Xyz\nABC101,\n{name},Rst,Name\nABC102,\n{name},Uvw,Name\nABC103,\n"
+    assert [it.plate for it in plates(text, *columns)] == ["ABC101", "ABC102", "ABC103"]
 
 
-def test_a_holder_with_a_short_name_for_the_plates_makes_no_header():
-    rows = [(1, ["AB12CDE", "Anna"]), (2, ["ZOE", "Reg"]), (3, ["FG34HIJ", "Bob"])]
-    assert find_header(rows) is None
+def test_a_shorter_second_header_loses_no_block():
+    text = "Plate,Blocked\nABC101,no\nKennzeichen\nABC102,yes"
+    assert denials(text) == [False, True]
+    assert known(text).columns == {"plate": "Plate, Kennzeichen", "blocked": "Blocked"}
+
+
+@pytest.mark.parametrize(
+    ("top", "columns"),
+    [
+        ("Wer,Auto\nFlat 1,ABC101", ("plate=Auto", "holder=Wer")),
+        ("Residents\nFlat 1,ABC101", ("plate=2", "holder=1")),
+    ],
+)
+def test_cars_above_a_known_header_cause_a_question(top, columns):
+    text = f"{top}\nName,Plate\nFlat 3,ABC103"
+    assert f"--column {columns[0]}" in refusal(text)
+    assert [it.plate for it in plates(text, *columns)] == ["ABC101", "ABC103"]
+
+
+@pytest.mark.parametrize("count", [1, 29, 40])
+def test_a_row_with_a_car_is_no_header(count):
+    rows = [f"Firm {chr(65 + n % 26)},License plate,XYZ{100 + n}" for n in range(count)]
+    assert len(plates("\n".join(("Name,Type,Credential", *rows)), "plate=3")) == count
+
+
+def test_a_vanity_plate_is_no_second_header():
+    assert len(plates("Plate,Name\nABC101,Example Ltd\nREG,Sample Ltd\nABC102,Other Ltd")) == 3
+
+
+def test_titles_totals_and_comments_are_named_in_a_warning():
+    file = known("Parking list\nName,Plate\nAnn,ABC101\n# ask Bob\nTotal,1")
+    assert [it.plate for it in file.rows] == ["ABC101"]
+    assert file.warnings == [
+        "not read as a plate: line 1 ('Parking list'), line 4 ('# ask Bob'), line 5 ('Total 1');"
+        " 3 in all"
+    ]

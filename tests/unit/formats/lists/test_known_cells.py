@@ -7,9 +7,9 @@ import pytest
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.lists.known_cells import PIECES_MAX, plates_in, tags_in
-from parkingd.formats.lists.known_list import PlateRow
+from parkingd.formats.lists.known_rows import PlateRow
 from tests.support.workbooks import workbook
-from tests.unit.formats.lists.reading import known
+from tests.unit.formats.lists.reading import known, refusal
 
 
 def keys(file):
@@ -127,17 +127,22 @@ def test_a_word_among_plates_is_listed_with_a_warning():
         *("Reg Num", "Plate Num", "Vehicle #", "Kennzeichen-Nr.", "Plate Numbers"),
     ],
 )
-def test_filler_words_do_not_matter_but_displace_no_other_column(name):
+def test_filler_words_do_not_matter_but_a_rival_column_is_questioned(name):
     assert keys(known(f"Holder,{name}\nFlat 1,ABC123\n")) == ["ABC123"]
-    assert keys(known(f"{name},Plate\nABC123,77\n")) == ["77"]
+    assert f"{name!r} is not understood" in refusal(f"{name},Plate\nABC123,77\n")
 
 
-def test_a_further_column_of_cars_is_read_only_by_choice():
-    text = "Plate,Second car,UID\nABC123,DEF456,84 B8 C8 01\nGHI789,JKL012,\nMNO345,n/a,\n"
-    assert keys(known(text)) == ["ABC123", "GHI789", "MNO345"]
-    assert list(known(text).unused) == ["Second car", "UID"]
-    chosen = known(text, "plate=Plate", "plate=Second car", "tag=UID")
-    assert keys(chosen) == ["ABC123", "DEF456", "RFID84B8C801", "GHI789", "JKL012", "MNO345"]
+@pytest.mark.parametrize("name", ["Second car", "2nd car", "Car 2", "Other vehicle", "Plate #2"])
+@pytest.mark.parametrize("columns", [(), ("plate=Plate",)])
+def test_a_further_column_of_cars_has_plates(name, columns):
+    text = f"Plate,{name}\nABC123,DEF456\nMNO345,n/a\n"
+    assert keys(known(text, *columns)) == ["ABC123", "DEF456", "MNO345"]
+
+
+def test_tags_beside_plates_are_read_only_by_choice():
+    text = "Plate,UID\nABC123,84 B8 C8 01\n"
+    assert (keys(known(text)), known(text).unused) == (["ABC123"], ["UID"])
+    assert keys(known(text, "tag=UID")) == ["ABC123", "RFID84B8C801"]
 
 
 @pytest.mark.parametrize("name", ["UID", "Tag", "RFID", "Card number"])
@@ -146,12 +151,12 @@ def test_a_column_of_tags_lists_tags(name, more):
     cells = (name, "84 B8 C8 01", "RFID-1539001", "0x0a/0b", "lost")
     file = known("".join(f"{it}{more}\n" for it in cells))
     assert keys(file) == ["RFID84B8C801", "RFID1539001", "RFID0A", "RFID0B", None]
-    assert "read_as_tags" in codes(file)
+    assert file.columns["tag"] == name
 
 
-def test_tags_that_are_chosen_as_plates_stay_plates_with_a_remark():
+def test_tags_that_are_chosen_as_plates_stay_plates():
     file = known("UID,Holder\n84 B8 C8 01,Flat 1\n", "plate=UID")
-    assert (keys(file), codes(file)) == (["84B8C801"], ["tags_as_plates"])
+    assert (keys(file), codes(file)) == (["84B8C801"], [])
 
 
 def test_an_american_tag_is_no_radio_tag():
@@ -160,7 +165,7 @@ def test_an_american_tag_is_no_radio_tag():
     assert "plate=Tag" in raised.value.hint
 
 
-@pytest.mark.parametrize("limit", ["known_tables.ROWS_MAX", "known_list.LISTED_MAX"])
+@pytest.mark.parametrize("limit", ["known_list.ROWS_MAX", "known_list.LISTED_MAX"])
 def test_a_file_that_cannot_fit_is_refused_as_a_whole(limit, monkeypatch):
     monkeypatch.setattr(f"parkingd.formats.lists.{limit}", 2)
     assert len(known("plate\nA1\nA2\n").rows) == 2

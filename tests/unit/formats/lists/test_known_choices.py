@@ -2,15 +2,7 @@
 
 import pytest
 
-from parkingd.errors import UsageError
-from tests.unit.formats.lists.reading import denials, known, local_ms, plates
-
-
-def refusal(text: str, *columns: str, **options) -> UsageError:
-    with pytest.raises(UsageError) as refused:
-        known(text, *columns, **options)
-    return refused.value
-
+from tests.unit.formats.lists.reading import asked, denials, known, local_ms, plates, refusal
 
 # --- words -------------------------------------------------------------------------------
 
@@ -19,9 +11,10 @@ def test_a_word_that_already_allows_is_not_weakened_by_a_flag_that_says_so() -> 
     assert denials("Plate,Access\nA1,allow", words=("allow=allow",)) == [False]
 
 
-def test_a_yes_that_is_explained_for_one_column_keeps_its_sense_in_another() -> None:
-    text = "Plate,Revoked,Access\nA1,yes,\nA2,,yes"
-    assert denials(text, words=("yes=deny",)) == [True, None]
+def test_a_code_that_is_explained_for_one_column_keeps_its_sense_in_another() -> None:
+    text = "Plate,Status,Access\nA1,1,yes\nA2,2,yes"
+    assert denials(text, words=("1=deny", "2=allow")) == [True, False]
+    assert denials("Plate,Status,Active\nA1,1,1", words=("1=allow",)) == [False]
 
 
 def test_a_flag_for_empty_cells_does_not_apply_to_the_groups() -> None:
@@ -39,7 +32,7 @@ def test_a_flag_may_ignore_what_the_header_says_is_blocked() -> None:
 
 
 def test_a_word_that_is_explained_for_one_column_allows_in_another_too() -> None:
-    text = "Plate,Status,Group\nA1,xyz,\nA2,,xyz"
+    text = "Plate,Status,Group\nA1,xyz,\nA2,ok,xyz"
     assert denials(text, words=("xyz=allow",)) == [False, False]
 
 
@@ -66,10 +59,6 @@ def test_the_deny_flag_contradicts_a_row_that_only_a_flag_allows() -> None:
     assert "--deny contradicts" in str(refusal(text, words=("xyz=allow",), is_denied=True))
 
 
-def test_a_title_is_not_asked_about_while_an_answer_may_still_deny_a_row() -> None:
-    assert "--deny" not in refusal("Plate,Status\nA1,xyz", name="blacklist.csv").hint
-
-
 def test_a_title_is_not_asked_about_if_a_row_is_denied() -> None:
     assert denials("Plate,Blocked\nA1,yes\nA2,", name="blacklist.csv") == [True, None]
 
@@ -78,39 +67,18 @@ def test_a_title_is_not_asked_about_if_a_row_is_denied() -> None:
 
 
 def test_a_chosen_column_of_plates_replaces_the_detected_one() -> None:
-    assert [it.plate for it in plates("Plate,Car\nAB12CDE,FG34HIJ", "plate=Car")] == ["FG34HIJ"]
+    text = "Plate,Car\nAB12CDE,FG34HIJ"
+    assert "'Plate' is not understood" in refusal(text, "plate=Car")
+    assert [it.plate for it in plates(text, "plate=Car", "ignore=Plate")] == ["FG34HIJ"]
 
 
 def test_a_chosen_note_never_lifts_a_block() -> None:
     assert denials("Plate,Xyz\nA1,allow", "reason=Xyz") == [None]
 
 
-def test_row_numbers_are_questioned_as_plates_unless_they_are_chosen() -> None:
-    text = "Plate,Car\n1,AB12CDE\n2,FG34HIJ\n3,KL56MNO"
-    assert "looks more like plates" in str(refusal(text))
-    assert [it.plate for it in plates(text, "plate=Plate")] == ["1", "2", "3"]
-
-
-def test_tags_are_a_warning_unless_they_are_chosen() -> None:
-    text = "Tag ID\n10058400"
-    assert [it.code for it in known(text).warnings] == ["read_as_tags"]
-    assert known(text, "tag=Tag ID").warnings == []
-
-
-def test_no_proposal_leaves_out_a_chosen_column() -> None:
-    hint = refusal("Plate,Until,Xyz\nA1,2027-01-31,2027-02-28", "until=Xyz").hint
-    assert hint == "leave one out with --column ignore=Until"
-
-
-def test_no_proposal_gives_a_chosen_column_of_yes_and_no_another_meaning() -> None:
-    hint = refusal("Plate,Revoked,Xyz\nA1,1,1\nA2,0,0", "access=Xyz").hint
-    assert "--column blocked=Revoked" in hint
-    assert "--column blocked=Xyz" not in hint
-
-
 def test_two_chosen_columns_of_dates_are_not_one_limit() -> None:
-    hint = refusal("Plate,a,b\nA1,2027-01-31,2027-02-28", "until=a", "until=b").hint
-    assert hint == "give until one column, or a date and a time"
+    (row,) = known("Plate,a,b\nA1,2027-01-31,2027-02-28", "until=a", "until=b").rows
+    assert row.reason.code == "not_a_time"
 
 
 def test_a_chosen_order_of_dates_overrides_the_one_in_the_header() -> None:
@@ -134,16 +102,22 @@ def test_flags_that_contradict_each_other_are_refused(columns, words, reason: st
 
 
 def test_a_column_whose_name_is_a_number_is_proposed_by_its_place() -> None:
-    assert "--column ignore=3" in refusal("Plate,Name,1\nA1,Anna,2027-12-31").hint
+    assert "--column until=3" in refusal("Plate,Name,1\nA1,Anna,2027-12-31")
 
 
 @pytest.mark.parametrize(
     ("word", "flag"), [("-xyz", "--word=-xyz=deny"), ("owes $20", "--word 'owes $20'=deny")]
 )
 def test_a_proposed_word_is_neither_an_option_nor_expanded_by_a_shell(word: str, flag: str) -> None:
-    assert flag in refusal(f"Plate,Status\nA1,{word}").hint
+    assert flag in refusal(f"Plate,Status\nA1,{word}")
 
 
-def test_no_proposal_ignores_a_chosen_column_with_unclear_words() -> None:
-    assert "--column ignore=Status" in refusal("Plate,Status\nA1,xyz").hint
-    assert "--column" not in refusal("Plate,Status\nA1,xyz", "access=Status").hint
+def test_no_proposal_gives_a_chosen_column_or_field_another_meaning() -> None:
+    assert "the field ignore" in asked("Plate,Status\nA1,xyz")
+    assert "field ignore" not in asked("Plate,Status\nA1,xyz", "access=Status")
+    assert "group=Xyz" not in asked("Plate,Abc,Xyz\nA1,staff,qrs", "group=Abc")
+
+
+@pytest.mark.parametrize("column", ["until=Xyz", "until=3", "ignore=Xyz"])
+def test_a_chosen_column_must_be_in_the_file(column: str) -> None:
+    assert "no such column" in refusal("Plate,Name\nA1,Ann\n", column)

@@ -12,14 +12,17 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
-from parkingd.formats.lists.known_list import FileRow, KnownList, PlateRow, ReadOptions
+from parkingd.formats.lists.known_list import FileRow, KnownList
+from parkingd.formats.lists.known_rows import PlateRow, ReadOptions
 from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.separated import QUOTED_LINES_MAX
-from tests.unit.formats.lists.reading import NOW_MS, denials, known, local_ms, plates
+from tests.unit.formats.lists.reading import NOW_MS, asked, denials, known, local_ms, plates
 
 
-def rows(data: bytes | str, dates: str | None = None) -> list[FileRow]:
-    return known(data, dates=dates).rows
+def rows(data: bytes | str, *columns: str, **options) -> list[FileRow]:
+    """The rows, without the fields that they omit."""
+    found = known(data, *columns, **options).rows
+    return [it._replace(omitted=()) if isinstance(it, PlateRow) else it for it in found]
 
 
 NEW_YEAR_MS = local_ms("2027-01-01")
@@ -28,10 +31,10 @@ NEW_YEAR_MS = local_ms("2027-01-01")
 def test_a_list_without_a_header_has_a_plate_in_each_line() -> None:
     plain = [PlateRow(1, "KA-PI 314", None, None, None, None), PlateRow(2, "B2", *[None] * 4)]
     assert rows("KA-PI 314\nB2\n") == plain
-    assert known("KA-PI 314;Anna\nB2;Bob\n", "plate=1").rows == plain
-    titled = known("Season tickets\nKA1\nKA2\n# moved away\nKA3\n")
+    assert rows("KA-PI 314;Anna\nB2;Bob\n", "plate=1", "ignore=2") == plain
+    titled = known("Season tickets\nKA1\nKA2\n# second floor\nKA3\n")
     assert [row.line for row in titled.rows] == [2, 3, 5]
-    assert titled.remarks == {1: ["Season tickets"], 4: ["# moved away"]}
+    assert [it.values["count"] for it in titled.warnings] == [2]
     assert [row.plate for row in rows("HELLO\n")] == ["HELLO"]  # type: ignore[union-attr]
 
 
@@ -54,7 +57,7 @@ def test_columns_are_found_by_their_names_in_many_languages(text: str) -> None:
 
 def test_unused_columns_are_reported() -> None:
     found = known("plate,owner,state,zone\nA1,Anna,OK,B\nA2,Bob,CA,C\n")
-    assert found.warnings[0] == "unused columns: owner, state, zone (they limit no car)"
+    assert found.unused == ["owner", "state", "zone"]
     assert found.columns == {"plate": "plate"}
 
 
@@ -74,9 +77,7 @@ def test_unused_columns_are_reported() -> None:
         ("plate,kind\nA1,Block list\nA2,Allow list", [True, False]),
         ("plate,List (white=0; black=1)\nA1,1\nA2,0", [True, False]),
         ("车牌号,名单类型\nA1,黑名单\nA2,白名单", [True, False]),
-        ("plate,group\nA1,staff,blocked\nA2,staff", [True, None]),
         ("plate,access,note\nA1,deny,stolen in May", [True]),
-        ("plate,holder\nA1,blocked\nA2,Flat 12", [True, None]),
         ("plate,paint\nA1,black\nA2,red", [None, None]),
     ],
 )
@@ -89,18 +90,18 @@ def test_any_column_can_deny_a_plate(text: str, expected: list[bool | None]) -> 
     [
         ("plate,status\nA1,active\nA2,suspended", "--word suspended=deny"),
         ("plate,status\nA1,1", "--word 1=deny"),
-        ("plate,Account status\nA1,overdue", '--column ignore="Account status"'),
+        ("plate,Account status\nA1,overdue", "--word overdue=deny"),
         ("plate,blocked\nA1,\N{CHECK MARK}", "=deny"),
         ("plate,blocked\nA1,perhaps", "--word perhaps=deny"),
-        ("plate,not blocked\nA1,no", "--word no=deny"),
-        ("plate,blocked since\nA1,2026-01-01", '--column ignore="blocked since"'),
+        ("plate,not blocked\nA1,no", '--column access="not blocked"'),
+        ("plate,blocked since\nA1,2026-01-01", '--column from="blocked since"'),
         ("plate,allowed\nA1,x\nA2,", '--word ""=deny'),
-        ("plate,B/W\nA1,black\nA2,white", "--word black=deny"),
+        ("plate,B/W\nA1,black\nA2,white", "--column access=B/W"),
         ("plate,note\nA1,stolen in May", '--word "stolen in May"=deny'),
         ("plate,group\nA1,Blacklist 2026", '--word "Blacklist 2026"=deny'),
         ("plate,Contract expires\nA1,2020-01-01", '--column until="Contract expires"'),
         ("plate,paid through\nA1,2037-01-01", '--column until="paid through"'),
-        ("plate,until,end\nA1,2037-01-01,2026-01-01", "ignore=until or --column ignore=end"),
+        ("plate,until,end\nA1,2037-01-01,2026-01-01", "'end' is not understood"),
         ("QZ100AA,2037-01-31,blocked\nQZ200BB,2037-01-31,allow", "--column plate=1"),
         ("Owner;Tag\nAnna;QZ100AA", "--column plate=Tag"),
         ("Lp.,Auto\n1,QZ100AA\n2,QZ200BB", "--column plate=Auto"),
@@ -113,10 +114,8 @@ def test_any_column_can_deny_a_plate(text: str, expected: list[bool | None]) -> 
         ("plate,access\nA1,deny\nBlacklist\nA2,", "--word blacklist=deny"),
     ],
 )
-def test_an_unclear_list_is_refused_with_the_flag_that_settles_it(text: str, flag: str) -> None:
-    with pytest.raises(UsageError) as refused:
-        known(text)
-    assert flag in refused.value.hint
+def test_a_question_names_the_flag_that_answers_it(text: str, flag: str) -> None:
+    assert flag in asked(text)
 
 
 def test_flags_settle_columns_and_words() -> None:
@@ -162,7 +161,6 @@ def test_terms_are_read_and_the_plates_of_one_row_share_them() -> None:
     )
     terms = Terms(local_ms("2026-09-01"), "mon-fri", "08:00-18:00", "Europe/Berlin", "17")
     assert (second.plate, first.terms, second.terms) == ("QZ200BB", terms, terms)
-    assert plates("plate,permit\nA1,resident\n")[0][4:7] == ("resident", None, Terms())
 
 
 @pytest.mark.parametrize("text", ["never", "N/A", "-", "0000-00-00", "1970-01-01", "30.12.1899"])
@@ -203,7 +201,6 @@ def test_a_holder_is_guessed_only_on_request(
     ("row", "reason"),
     [
         ("?,,,", "'?' is not a valid plate"),
-        (",season", "the plate is missing"),
         ("1.2E+05,,,", "'1.2E+05' is a value that a spreadsheet has converted"),
         ("A1,season,soon,", "the time 'soon' is not a time"),
         ("QZ1 / QZ2,,,", "'QZ1 / QZ2' is not one plate"),
@@ -215,7 +212,8 @@ def test_a_holder_is_guessed_only_on_request(
     ],
 )
 def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> None:
-    good, bad = rows(f"plate,group,until,access\nA0,season,unlimited,allow\n{row}\n")
+    text = f"plate,group,until,access\nA0,season,unlimited,allow\n{row}allow\n"
+    good, bad = rows(text, "group=group")
     assert good == PlateRow(2, "A0", False, None, "season", None)
     assert isinstance(bad, BadRow)
     assert bad.reason.startswith(reason)
@@ -228,15 +226,13 @@ def test_name_and_note_are_other_words_for_holder_and_reason() -> None:
 
 def test_ambiguous_dates_need_the_dates_option() -> None:
     text = "plate,until\nA1,01/02/2027\n"
-    with pytest.raises(UsageError, match="whether the day or the month"):
-        rows(text)
-    (row,) = rows(text, "day-first")
+    assert "--dates day-first or --dates month-first" in asked(text)
+    (row,) = rows(text, dates="day-first")
     assert row == PlateRow(2, "A1", None, local_ms("2027-02-02"), None, None)
 
 
 def test_objects_without_a_plate_are_refused_as_a_whole() -> None:
-    with pytest.raises(UsageError, match="no plate"):
-        rows('{"colour": "red"}')
+    assert "no plate column" in asked('{"colour": "red"}')
     assert rows("") == []
 
 
@@ -245,13 +241,12 @@ def test_objects_without_a_plate_are_refused_as_a_whole() -> None:
     ["group,until\nseason,2026-12-31\n", "Name;Gruppe\nAnna;Personal\n", "Nord\nName;Bis\nA;\n"],
 )
 def test_a_table_without_a_plate_column_is_refused(text: str) -> None:
-    with pytest.raises(UsageError, match="no plate column among"):
-        rows(text)
+    assert "no plate column among" in asked(text)
 
 
 def test_group_names_are_normalised() -> None:
     composed, split, spaced = rows(
-        "plate,group\nA1,Küche Süd\nA2,Ku\u0308che Su\u0308d\nA3,Küche\u00a0Süd\n"
+        "plate,group\nA1,Küche Süd\nA2,Ku\u0308che Su\u0308d\nA3,Küche\u00a0Süd\n", "group=group"
     )
     assert composed[4] == split[4] == spaced[4]  # type: ignore[misc]
 
@@ -268,12 +263,12 @@ def test_an_expiry_date_lasts_to_the_end_of_the_day_and_a_time_is_exact() -> Non
 
 
 def test_a_reason_that_is_too_long_is_not_blamed_on_the_group() -> None:
-    found = rows(f"plate,group,reason\nA1,season,{'x' * 201}\n")
+    found = rows(f"plate,group,note\nA1,season,{'x' * 201}\n")
     assert found == [BadRow(2, "the reason has more than 200 characters")]
 
 
 def test_an_array_in_a_json_object_is_read() -> None:
-    text = '[{"plate": "A1", "tags": ["blacklist"]}, {"plate": "B2", "tags": []}]'
+    text = '[{"plate": "A1", "labels": ["blacklist"]}, {"plate": "B2", "labels": []}]'
     assert denials(text) == [True, None]
     assert plates('{"plate": "A1", "days": ["mon", "wed"]}')[0].terms.days == "mon,wed"
     assert isinstance(rows('{"plate": ["A1", "B2"]}')[0], BadRow)
@@ -293,15 +288,14 @@ def test_an_array_in_a_json_object_is_read() -> None:
     ],
 )
 def test_a_denial_in_an_unusual_place_refuses_the_list(text: str) -> None:
-    with pytest.raises(UsageError) as caught:
+    with pytest.raises(UsageError, match="not understood"):
         known(text)
-    assert "--word" in caught.value.hint
 
 
 def test_flags_fill_only_the_cells_that_are_empty() -> None:
     flags = PlateRow(0, "", None, NEW_YEAR_MS, "staff", None, Terms(NOW_MS, "sat", "08:00-09:00"))
     text = b"plate,from,until,days,hours\nA1,always,never,daily,always\nB2,,-,,N/A\n"
-    assert KnownList(io.BytesIO(text), ReadOptions(defaults=flags), NOW_MS).rows == [
+    assert rows(text, defaults=flags) == [
         PlateRow(2, "A1", None, None, "staff", None),
         flags._replace(line=3, plate="B2"),
     ]
@@ -319,7 +313,7 @@ def test_an_export_is_read_back_unchanged(text: str, zone: str) -> None:
 
 @pytest.mark.parametrize("column", ["Group", "Permit number", "Time zone"])
 def test_a_spreadsheets_error_where_it_limits_a_car_is_a_bad_row(column: str) -> None:
-    _, row = rows(f"Plate,{column}\nA1,UTC+1\nA2,#N/A")
+    _, row = rows(f"Plate,{column}\nA1,UTC+1\nA2,#N/A", groups=["UTC+1"])
     assert isinstance(row, BadRow)
     assert "spreadsheet's error" in row.reason
 
@@ -340,10 +334,34 @@ def test_a_plate_that_begins_like_a_total_is_no_total() -> None:
     assert [it.plate for it in plates("Plate\nAB12CDE\nSUM 123")] == ["AB12CDE", "SUM 123"]
 
 
-def test_a_note_in_an_unknown_code_page_makes_a_bad_row() -> None:
-    (row,) = rows("Plate,Note\nA1,оплачено".encode("cp1251"))
-    assert isinstance(row, BadRow)
-    assert "--encoding" in row.reason
+def test_only_a_plate_from_a_guessed_code_page_needs_the_encoding() -> None:
+    text = "Plate,Holder\nAB123CD,José Muñoz García\nÉA123,Ann\n".encode("cp1252")
+    good, bad = rows(text)
+    assert (type(good), type(bad)) == (PlateRow, BadRow)
+    assert [it.values["cell"] for it in known(text).warnings] == [good.terms.holder]
+    assert "--encoding" in asked(text)
+    assert plates(text, encoding="cp1252")[1].plate == "ÉA123"
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "cp1252"])
+def test_an_umlaut_at_the_end_of_a_long_file_is_decoded(encoding: str) -> None:
+    cars = "".join(f"AB{number}CD,Example Ltd at the market square\n" for number in range(6_000))
+    assert plates(f"Plate,Name\n{cars}MÜ123,\n".encode(encoding))[-1].plate == "MÜ123"
+
+
+def test_garbled_names_cause_a_question_about_the_encoding() -> None:
+    assert "--encoding" in asked("Plate,Źródło płatności\nA1,7\n".encode("cp1250"))
+
+
+def test_a_key_that_an_object_lacks_leaves_its_field_unchanged() -> None:
+    first, second = plates('{"plate": "A1", "until": null}\n{"plate": "A2"}')
+    assert ("until_ms" in first.omitted, "until_ms" in second.omitted) == (False, True)
+
+
+@pytest.mark.parametrize("period", ["15.01.2020 - 31.12.2026", "20200115-20261231"])
+def test_a_period_in_one_cell_has_a_start_and_an_end(period: str) -> None:
+    (row,) = plates(f"Plate,Period\nA1,{period}", "until=Period")
+    assert (row.terms.from_ms, row.until_ms) == (local_ms("2020-01-15"), NEW_YEAR_MS)
 
 
 def test_a_quote_that_stays_open_for_too_long_swallows_no_rows() -> None:
@@ -353,7 +371,9 @@ def test_a_quote_that_stays_open_for_too_long_swallows_no_rows() -> None:
 
 
 def test_the_declared_separator_wins_over_a_more_frequent_one() -> None:
-    assert known("sep=|\nAB12CDE|a,b,c\nFG34HIJ,d", "plate=1").form == "text with bars"
+    assert (
+        known("sep=|\nAB12CDE|a,b,c\nFG34HIJ,d\n", "plate=1", "ignore=2").form == "text with bars"
+    )
 
 
 def test_below_the_lone_name_plate_a_semicolon_separates_plates() -> None:
@@ -361,10 +381,10 @@ def test_below_the_lone_name_plate_a_semicolon_separates_plates() -> None:
 
 
 def test_a_header_with_a_line_break_is_not_its_own_title() -> None:
-    assert known('Plate,"Valid\nuntil"\nAB12CDE,2027-12-31').remarks == {}
+    assert known('Plate,"Valid\nuntil"\nAB12CDE,2027-12-31').warnings == []
 
 
 @pytest.mark.parametrize("key", ["plate", "region", "group", "note", "permit"])
 def test_half_a_surrogate_pair_fails_only_its_row(key: str) -> None:
-    objects = [{"plate": "A1"}, {"plate": "A2", key: f"A2{REGION_MARK}D\ud800"}]
+    objects = [{"plate": "A1"}, {"plate": "A2", key: "A2\ud800"}]
     assert [type(it) for it in rows(json.dumps(objects))] == [PlateRow, BadRow]

@@ -26,13 +26,15 @@ def planned(
     text: str,
     replaced: str | None = None,
     *columns: str,
+    max_removals: int | None = None,
     **listed: list[Ticket],
 ) -> ImportPlan:
     entries = [
         {"plate": plate, **entry_item(first), "later": list(map(entry_item, later))}
         for plate, (first, *later) in listed.items()
     ]
-    return ImportPlan(known(text, *columns), entries, NOW_MS, replaced)
+    file = known(text, *columns, groups=["g"])
+    return ImportPlan(file, entries, NOW_MS, replaced, max_removals)
 
 
 @pytest.mark.parametrize(
@@ -98,10 +100,8 @@ def test_expired_entries_give_way_and_further_rows_fail(monkeypatch: pytest.Monk
     assert ([it.line for it in plan.left_out], list(plan.dropped)) == ([3], ["A2"])
 
 
-def flats(*, has_holders: bool = True) -> dict[str, list[Ticket]]:
-    return {
-        f"QZ10{n}": [Ticket(group="g", holder=f"Flat {n}" if has_holders else "")] for n in range(4)
-    }
+def flats(count: int = 4, **fields) -> dict[str, list[Ticket]]:
+    return {f"QZ{100 + n}": [Ticket(group="g", **fields)] for n in range(count)}
 
 
 @pytest.mark.parametrize("cell", ["", "-", "n/a", "no car"])
@@ -111,28 +111,57 @@ def test_a_row_without_a_car_is_skipped_and_stops_no_removal(cell: str) -> None:
     assert list(plan.dropped) == ["QZ101", "QZ102", "QZ103"]
 
 
-@pytest.mark.parametrize("has_holders", [True, False])
-def test_most_guests_may_come_by_train(has_holders: bool) -> None:
+def test_most_guests_may_come_by_train() -> None:
     text = "group,holder,plate\n" + "".join(f"g,Room {n},\n" for n in range(40)) + "g,Room 41,QZ900"
-    assert len(planned(text, "g", **flats(has_holders=has_holders)).dropped) == 4
+    assert len(planned(text, "g", **flats()).dropped) == 4
 
 
-@pytest.mark.parametrize("has_holders", [True, False])
-@pytest.mark.parametrize(
-    "rows",
-    [
-        "g,Flat 1",
-        "g,Flat 1,#N/A,",
-        "g,Flat 1,TBD,",
-        "g,Flat 1,,QZ101",
-        "g,Flat 1,,\ng,Flat 2,,\ng,Flat 3,,",
-    ],
-)
-def test_a_file_that_has_lost_cars_removes_nobody(rows: str, has_holders: bool) -> None:
-    text = f"group,holder,plate,note\ng,Flat 0,QZ100,\n{rows}"
-    plan = planned(text, "g", **flats(has_holders=has_holders))
+@pytest.mark.parametrize("row", ["g,Flat 1", "g,Flat 1,#N/A,", "g,Flat 1,TBD,", "x,Flat 1,QZ101,"])
+def test_a_row_that_is_cut_off_or_not_understood_removes_nobody(row: str) -> None:
+    plan = planned(f"group,holder,plate,note\ng,Flat 0,QZ100,\n{row}", "g", **flats())
     assert (plan.dropped, type(plan.left_out[0])) == ({}, BadRow)
     assert plan.warnings[0].startswith("nothing is removed")
+
+
+@pytest.mark.parametrize(
+    ("listed", "kept", "new", "max_removals", "held"),
+    [
+        (15, 10, 0, None, 0),
+        (14, 9, 0, None, 5),
+        (5, 1, 0, None, 0),
+        (6, 1, 0, None, 5),
+        (30, 5, 15, None, 0),
+        (30, 5, 14, None, 25),
+        (40, 3, 0, 37, 0),
+        (40, 3, 0, 36, 37),
+        (40, 39, 0, 0, 1),
+    ],
+)
+def test_a_group_shrinks_much_only_on_request(listed, kept, new, max_removals, held) -> None:
+    cars = [*flats(kept), *(f"XY{100 + n}" for n in range(new))]
+    text = "plate,group,note\n" + "".join(f"{it},g,new\n" for it in cars)
+    plan = planned(text, "g", max_removals=max_removals, **flats(listed))
+    assert (plan.held_removals, len(plan.dropped)) == (held, 0 if held else listed - kept)
+    assert [it.after[0].reason for it in plan.writes] == ["new"] * len(cars)
+
+
+def test_only_the_unexpired_tickets_of_the_group_count_for_its_shrinkage() -> None:
+    text = "plate,group\nQZ100,g\n"
+    assert len(planned(text, "g", **flats(40, until_ms=NOW_MS)).dropped) == 39
+    others = {f"XY{n}": [Ticket(group="staff")] for n in range(100)}
+    assert planned(text, "g", **flats(10), **others).held_removals == 9
+
+
+def test_the_tickets_that_no_row_of_their_plate_names_count_as_removals() -> None:
+    years = [local_ms(f"{2030 + n}-01-01") for n in range(8)]
+    tickets = [Ticket(group="g", from_ms=it, until_ms=it + 86_400_000) for it in years]
+    plan = planned("plate,group,from,until\nA1,g,2030-01-01,2030-01-01\n", "g", A1=tickets)
+    assert (plan.held_removals, plan.writes[0].after) == (7, tickets)
+
+
+def test_rows_that_end_their_own_tickets_hold_no_removal_back() -> None:
+    text = "plate,group,until\n" + "".join(f"{it},g,2026-01-01\n" for it in flats(10))
+    assert planned(text, "g", **flats(10)).held_removals == 0
 
 
 def test_an_empty_or_wrong_column_removes_nobody() -> None:
@@ -185,22 +214,3 @@ def test_a_repeated_ticket_takes_no_room(monkeypatch: pytest.MonkeyPatch) -> Non
     monkeypatch.setattr(known_plan, "ALL_ENTRIES_MAX", 2)
     text = "plate,from,until\nA1,,2026-12-31\nB1,,2026-12-31\nB1,2027-02-01,"
     assert planned(text, A1=[SEASON]).left_out == []
-
-
-def test_holders_whose_tickets_have_expired_have_lost_no_cars() -> None:
-    listed = {plate: [it._replace(until_ms=NOW_MS)] for plate, (it,) in flats().items()}
-    text = "group,holder,plate\ng,Flat 0,QZ100\ng,Flat 1,\ng,Flat 2,\ng,Flat 3,"
-    assert len(planned(text, "g", **listed).dropped) == 3
-
-
-@pytest.mark.parametrize(
-    "rows", ["g,QZ900,QZ100\ng,QZ901,QZ101\ng,QZ902,QZ102", "g,QZ900,\ng,,QZ101"]
-)
-def test_old_plates_in_an_ignored_column_stop_no_removal(rows: str) -> None:
-    assert len(planned(f"group,plate,old\n{rows}", "g", "ignore=old", **flats()).dropped) == 4
-
-
-def test_one_holder_who_gives_up_a_car_stops_no_removal() -> None:
-    listed = {"QZ100": flats()["QZ100"]}
-    plan = planned("group,holder,plate\ng,Flat 0,\ng,Flat 9,QZ900", "g", **listed)
-    assert list(plan.dropped) == ["QZ100"]

@@ -1,16 +1,11 @@
-"""An answer settles one question, and switches no guard off."""
+"""The questions about columns, and their answers."""
+
+import re
 
 import pytest
 
 from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.formats.lists.choices import UnclearList
-from tests.unit.formats.lists.reading import denials, known, local_ms, plates, shown
-
-
-def hint(text, *columns, **options):
-    with pytest.raises(UnclearList) as refused:
-        known(text, *columns, **options)
-    return refused.value.hint
+from tests.unit.formats.lists.reading import asked, denials, known, local_ms, plates, refusal
 
 
 @pytest.mark.parametrize("name", ["Plate {}", "Plate #{}", "KENTEKEN{}", "{}. Kennzeichen"])
@@ -19,63 +14,103 @@ def test_numbered_columns_need_no_flag(name):
     assert denials(text) == [True, True]
 
 
-def test_numbers_may_be_plates_or_tags():
-    refusal = hint("Holder,Tarjeta\nFlat 1,10058400")
-    assert "--column plate=Tarjeta" in refusal
-    assert "--column tag=Tarjeta" in refusal
-    assert known("Tarjeta\n10058400").warnings[0].code == "tags_as_plates"
+@pytest.mark.parametrize("text", ["Holder,Tarjeta\nFlat 1,10058400", "Tarjeta\n10058400"])
+def test_numbers_may_be_plates_or_tags(text):
+    assert re.search(r"--column plate=(\w+) or --column tag=\1", refusal(text))
 
 
-def test_a_repeated_name_is_proposed_by_its_number():
-    assert hint("Car,Car\n7XYZ123,8XYZ456").endswith("--column plate=Car --column plate=2")
-
-
-@pytest.mark.parametrize("cell", ["yes", "x", "#REF!", "2020-01-01", "suspended"])
-def test_an_unknown_column_that_may_keep_a_car_out_is_never_silent(cell):
+@pytest.mark.parametrize("cell", ["yes", "x", "#REF!", "2020-01-01", "suspended", "7", "XYZ789"])
+def test_an_unknown_column_refuses_the_file_and_is_not_proposed_as_unused(cell):
     text = f"Plate,Xyz\n7ABC123,{cell}\n8DEF456,"
-    assert cell in shown(text)[1]
-    assert [it.code for it in known(text).warnings] == ["unused_columns", "column_in_doubt"]
-    assert known(text, "ignore=Xyz").warnings == []
+    assert repr(cell) in refusal(text)
+    assert "--column ignore" not in refusal(text)
+    assert denials(text, "ignore=Xyz") == [None, None]
 
 
-def test_each_column_of_yes_and_no_has_its_own_sense():
-    text = "Plate,Revoked,Status paid\nA1,yes,yes\nA2,no,no\nA3,no,yes"
-    assert "--column blocked=Revoked" in hint(text)
-    assert denials(text, "blocked=Revoked", "access=Status paid") == [True, True, False]
-    assert '--word ""=deny' in hint("Plate,Paid\nA1,x\nA2,", "access=Paid")
+def test_columns_without_a_sign_of_a_limit_get_one_ready_line():
+    rows = "".join(f"A{n},{n + 20},Firm {chr(65 + n)}\n" for n in range(20))
+    ready = refusal(f"Plate,Abc,X y\n{rows}").splitlines()[-1]
+    assert ready == 'if these columns limit no car, add --column ignore=Abc --column ignore="X y"'
+
+
+def test_the_question_shows_the_rarest_values():
+    rows = "".join(f"A{n},kind {n % 8}\n" for n in range(40))
+    assert "it has 'odd' (1), 'kind" in refusal(f"Plate,Xyz\n{rows}B1,odd\n")
+
+
+def test_an_empty_unknown_column_refuses_only_a_job_that_replaces():
+    text = "Plate,Xyz,\nA1,,\nA2,N/A,"
+    assert denials(text) == [None, None]
+    assert "--column blocked=Xyz" in refusal(text, replaces=True)
+
+
+def test_one_refusal_has_every_question_in_a_line_of_its_own():
+    text = "Auto,Valid to,Card expiry,Status,Account status,On hold\n7ABC123,1/2/2027,x,odd,late,no"
+    wanted = ("plate=Auto", '"Card expiry"', '"On hold"', "odd=deny", "late=deny", "--dates")
+    _, *lines = refusal(text).splitlines()
+    assert [it in line for it, line in zip(wanted, lines, strict=True)] == [True] * len(wanted)
+
+
+def test_a_further_column_of_plates_is_proposed_with_the_first():
+    assert "--column plate=Plate --column plate=Xyz" in refusal("Plate,Xyz\nAB12XYZ,FG34HIJ")
 
 
 @pytest.mark.parametrize(
-    ("text", "word"),
+    "name",
     [
-        ("Plate,Revoked,Access\nA1,no,no", "no=allow"),
-        ("Plate,Name,List\nA1,Black,black", "black=allow"),
-        ("Plate,Status\nA1,blocked\nFormerly blocked\nA2,", "blocked=allow"),
+        *("Owner Phone Number", "Vehicle Type", "Plate Color", "Created At", "Date of Birth", "#"),
+        *("Roll No", "Phone 2", "Wohnung", "Teléfono", "车主姓名", "Newsletter", "owner.name"),
     ],
 )
-def test_a_word_does_not_unblock_where_it_was_clear(text, word):
-    assert denials(text, words=(word,))[0] is True
+def test_a_harmless_column_needs_no_answer(name):
+    file = known(f"Plate,{name}\nA1,2020-01-01")
+    assert (file.unused, file.rows[0].group) == ([name], None)
 
 
-def test_a_taught_word_does_not_answer_for_the_title():
-    assert "--deny" in hint("Plate,Status\nA1,open", words=("open=allow",), name="blacklist.csv")
+@pytest.mark.parametrize(
+    "name",
+    [
+        *("Car", "Vehicle ID", "Company car", "Guest Registration", "Trailer No", "Plate (old)"),
+        *("Date", "Issue date", "Inactive", "Membership", "Name (blocked)", "status_id", "Balance"),
+    ],
+)
+def test_a_name_that_may_mean_plates_or_a_limit_is_not_harmless(name):
+    assert f"{name!r} is not understood" in refusal(f"Plate,{name}\nA1,7")
 
 
-def test_a_heading_denies_only_the_rows_below_it():
-    assert denials("Plate\nA1\nBlacklist\nA2", words=("blacklist=deny",)) == [None, True]
+@pytest.mark.parametrize("cells", [("yes", "no"), ("x", ""), ("1", "0"), ("\N{CHECK MARK}", "")])
+def test_a_harmless_column_of_yes_and_no_is_unknown(cells):
+    assert "access=Resident" in refusal("Plate,Resident\nA1,{}\nA2,{}".format(*cells))
 
 
-def test_a_chosen_note_can_still_block():
-    text = "Plate,Xyz\nA1,blocked\nA2,stolen in May"
-    assert denials(text, "reason=Xyz") == [True, None]
-    assert known(text, "reason=Xyz").doubts == {"Xyz": ["stolen in May"]}
+def test_numbers_and_unrelated_answers_are_harmless():
+    assert denials("Plate,Floor,Breakfast\nA1,0,no\nA2,1,yes") == [None, None]
 
 
-def test_a_chosen_holder_blocks_only_by_a_flag():
-    text, columns = "Plate,First,Last\nA1,Deny,X\nA2,Y,Sperre", ("holder=First", "holder=Last")
-    assert denials(text, *columns) == [None, None]
-    assert known(text, *columns).doubts == {"First": ["Deny"], "Last": ["Sperre"]}
-    assert denials(text, *columns, words=("Sperre=deny",)) == [None, True]
+def test_each_column_of_yes_and_no_has_its_own_sense():
+    text = "Plate,Revoked,Paid\nA1,yes,yes\nA2,no,no\nA3,no,yes"
+    assert "--column blocked=Revoked if yes blocks it" in refusal(text)
+    assert denials(text, "blocked=Revoked", "access=Paid") == [True, True, False]
+
+
+@pytest.mark.parametrize("name", ["reason", "Grund", "Motivo", "причина"])
+def test_a_reason_without_a_column_of_access_may_belong_to_a_block(name):
+    text = f"plate,{name}\nA1,damaged the gate"
+    assert "add --deny if it does, or --column reason=" in refusal(text)
+    assert denials(text, is_denied=True) == [True]
+    assert denials(text, f"reason={name}") == [None]
+
+
+@pytest.mark.parametrize("text", ["plate,Remarks\nA1,checked", "plate,list,reason\nA1,whitelist,a"])
+def test_other_notes_and_stated_access_need_no_answer(text):
+    assert asked(text) == ""
+
+
+def test_a_cell_beyond_the_header_fails_its_row_until_its_column_has_a_field():
+    text = "Plate,Name\nA1,Ann\nA2,Bob,blocked\n"
+    assert known(text).rows[1].reason == "A2: the header has no name for the cell in column 3"
+    assert denials(text, "access=3") == [None, True]
+    assert denials("Plate,Name\nA1,Ann\n", "ignore=3") == [None]
 
 
 def test_dates_that_contradict_the_chosen_order_are_named():
@@ -107,38 +142,5 @@ def test_a_date_and_its_time_are_one_limit(header, flags):
     assert [it.until_ms for it in found] == ends
 
 
-@pytest.mark.parametrize(
-    ("rows", "lines"),
-    [
-        ("AB12CDE,Flat 1,,yes\nFG34HIJ,,,\nKL56MNO,Flat 2,,no\nPQ78RST,,,", ["3"]),
-        ("AB12CDE,Flat 1,2020-03-31,\nFG34HIJ,,,", ["3"]),
-        ("AB12CDE,Flat 1,,yes\nFG34HIJ,Flat 2,,", []),
-        ("AB12CDE,,,yes\nFG34HIJ,,,", []),
-    ],
-)
-def test_merged_cells_that_were_saved_as_text_get_a_warning(rows, lines):
-    warnings = known(f"Plate,Holder,Valid until,Blocked\n{rows}").warnings
-    assert [it.values["lines"] for it in warnings] == lines
-
-
-def test_the_first_advice_for_an_error_among_blocks_is_to_correct_it():
-    said = hint("Plate,Blocked\nAB12CDE,yes\nFG34HIJ,#DIV/0!")
-    assert said.startswith("'#DIV/0!' is a spreadsheet's error or formula: put the value")
-
-
-def test_an_error_among_words_of_denial_refuses_the_file_under_any_header():
-    assert "'#N/A'" in hint("Plate,Xyz\nA1,blocked\nA2,#N/A")
-
-
-def test_a_column_of_plates_is_proposed_before_one_of_numbers():
-    said = hint("Abc,Xyz\n10058400,AB12CDE\n10058411,FG34HIJ")
-    assert said.index("plate=Xyz") < said.index("plate=Abc")
-
-
-def test_the_earlier_of_two_columns_of_dates_is_first_proposed_as_the_start():
-    said = hint("Plate,Abc,Xyz\nA1,2027-01-01,2027-12-31")
-    assert said.startswith("add --column from=Abc or --column until=Abc")
-
-
 def test_two_columns_of_weekdays_are_never_a_date_and_its_time():
-    assert "leave one out" in hint("Plate,Days,Weekdays\nA1,sat,14:00")
+    assert "'Weekdays' is not understood" in refusal("Plate,Days,Weekdays\nA1,sat,14:00")

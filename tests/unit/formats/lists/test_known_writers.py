@@ -56,9 +56,10 @@ def test_a_heading_blocks_the_rows_below_it_for_their_dates(desk):
     assert desk.entries() == "block ..5"
 
 
-def test_an_export_repeats_no_warning_about_an_end_far_ahead(desk):
-    assert "end_far_ahead" in desk.load("plate,until\nKA314,2570-12-31")[1]
-    assert "end_far_ahead" not in desk.load(desk.export().text)[1]
+def test_only_an_export_may_have_an_end_far_ahead(desk):
+    assert desk.load("plate,until\nKA314,2570-12-31")[0] == 1
+    desk.do("add --until 2570-12-31")
+    assert desk.load(desk.export().text) == (0, {})
 
 
 def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
@@ -142,7 +143,8 @@ def test_the_removal_of_many_long_entries_fits_into_its_requests(desk, monkeypat
         return parse_command(verb, args)
 
     monkeypatch.setattr("tests.sim.models.entrances.parse_command", measured)
-    assert (desk.load("M77", **STAFF)[0], list(desk.listed())) == (0, ["M77"])
+    status, _ = desk.node.command(desk.job("M77", **STAFF), "--max-removals=250")
+    assert (status, list(desk.listed())) == (0, ["M77"])
     assert max(sizes) < FRAME_BYTES_MAX
 
 
@@ -223,7 +225,7 @@ def test_the_dry_run_does_not_count_on_entries_that_the_node_drops_later(desk, m
 @pytest.mark.parametrize(
     ("cell", "flags", "error"),
     [
-        ("P\x011", (), "line 3: permit is not a name"),
+        ("P\x011", ("--encoding=utf-8",), "line 3: permit is not a name"),
         ("P2", ("--reason", "x" * 300), "line 2: reason is not a string of at most"),
     ],
 )

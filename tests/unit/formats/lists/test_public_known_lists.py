@@ -6,7 +6,7 @@ from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 from parkingd.formats.lists.records import BadRow
-from tests.unit.formats.lists.reading import denials, known, local_ms, plates
+from tests.unit.formats.lists.reading import denials, known, local_ms, plates, refusal
 
 
 def test_hikvision_explains_its_codes_in_the_header() -> None:
@@ -32,8 +32,7 @@ def test_dahua_has_a_period_and_one_file_for_each_list() -> None:
     (row,) = plates(text, name="TrafficRedList.csv")
     assert row.until_ms == local_ms("2037-12-31T23:59:59")
     assert row.terms.from_ms == local_ms("2026-01-01")
-    with pytest.raises(UsageError, match=r"'TrafficBlackList\.csv' suggests denied"):
-        known(text, name="TrafficBlackList.csv")
+    assert "--deny" in refusal(text, name="TrafficBlackList.csv")
 
 
 def test_genetec_permits_have_no_header() -> None:
@@ -42,8 +41,7 @@ def test_genetec_permits_have_no_header() -> None:
     with pytest.raises(UsageError) as refused:
         known(text)
     assert "--column plate=3" in refused.value.hint
-    with pytest.raises(UsageError, match="the column '4' has dates"):
-        known(text, "plate=3")
+    assert "--column until=4" in refusal(text, "plate=3")
     first, second = plates(text, "group=1", "region=2", "plate=3", "from=4", "until=5", "permit=6")
     assert (first.plate, first.group) == (f"QZA101{REGION_MARK}QC", "Staff")
     assert first.terms == second.terms == Terms(local_ms("2026-01-31"), permit="P_1")
@@ -65,23 +63,20 @@ def test_verkada_does_not_say_what_active_means() -> None:
     """https://apidocs.verkada.com/v1/reference/license-plate-object"""
     text = '[{"active": true, "license_plate_number": "QZ100AA", "name": "A van"}]'
     assert denials(text) == [None]
-    with pytest.raises(UsageError, match="suggests denied"):
-        known(text, name="hotlist.json")
+    assert "--deny" in refusal(text, name="hotlist.json")
 
 
 def test_tuya_has_codes_that_only_its_documentation_explains() -> None:
     """https://developer.tuya.com/en/docs/cloud/a70fa36049?id=Kbn027rhx1jy7"""
     text = '{"plateNo": "QZ100AA", "type": 1}\n{"plateNo": "QZ200BB", "type": 0}\n'
-    with pytest.raises(UsageError, match="'type' has words that are neither allow nor deny"):
-        known(text)
+    assert "--word 1=deny" in refusal(text)
     assert denials(text, words=("1=deny", "0=allow")) == [True, False]
 
 
 def test_trassir_has_a_comment_after_a_tab_or_a_space() -> None:
     """https://trassir.com/software-updates/manual/setup-lpr-exttext.html"""
     text = "q070zy177\tAnn Lee\nq362zk197 Bob Ray\n"
-    with pytest.raises(UsageError, match="no plate column"):
-        known(text)
+    assert "no plate column" in refusal(text)
     first, second = known(text, "plate=1", "reason=2").rows
     assert first[1:6] == ("q070zy177", None, None, None, "Ann Lee")
     assert isinstance(second, BadRow)
@@ -99,4 +94,6 @@ def test_only_the_name_of_the_file_may_say_that_it_blocks() -> None:
         known(text, name="lists/blacklist.csv")
     assert "--deny" in refused.value.hint
     assert denials(text, name="blacklist.csv", is_denied=True) == [True]
-    assert denials(text, name="blacklist.csv", words=("blacklist=allow",)) == [None]
+    assert denials(text, "reason=reason", name="blacklist.csv", words=("blacklist=allow",)) == [
+        None
+    ]
