@@ -3,13 +3,17 @@
 `main` parses the command line, runs one command and maps its outcome to an exit status and a
 message. Local errors are `LocalError` exceptions; failures that the daemon reports are values. Any
 other exception is a bug: it is reported in one line with exit status 70, without a traceback.
+
+A failure to print never interrupts a command: the rest of that stream is discarded, and the command
+finishes with its own status. Only endless and paged output stops early, by asking
+`Session.is_read`. If standard output failed for another reason than a closed pipe, that is reported
+at the end, and status 0 becomes 1.
 """
 
 import gc
 import os
 import sys
 from collections.abc import Sequence
-from io import TextIOWrapper
 from types import TracebackType
 from typing import Final
 
@@ -28,7 +32,7 @@ from parkingd.cli.session.ctl_session import (
     report,
 )
 from parkingd.cli.text.flag_parser import cut_at_dashes
-from parkingd.cli.text.streams import replace_closed_streams
+from parkingd.cli.text.streams import guarded, replace_closed_streams, write_error
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.errors import LocalError
 from parkingd.system.text_files import trimmed
@@ -52,23 +56,24 @@ def main(argv: Sequence[str] | None = None) -> int:
         _prepare_process()
     try:
         status = _run(argv)
-        sys.stdout.flush()
     except LocalError as error:
         report(sys.stderr, _wants_json(argv), Trouble("usage", str(error), error.hint))
-        return EXIT_USAGE
-    except BrokenPipeError:
-        # The reader closed the pipe, as `head` does.
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return EXIT_DONE
+        status = EXIT_USAGE
     except OSError as error:
-        where = error.filename or "standard output"
-        trouble = Trouble(
-            "output", f"{where}: {error.strerror}", "free some space there, or write elsewhere"
-        )
-        report(sys.stderr, _wants_json(argv), trouble)
-        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        return EXIT_NO
-    return status
+        _report_unwritten(argv, error)
+        status = EXIT_NO
+    sys.stdout.flush()
+    failure = write_error(sys.stdout)
+    if failure is None or isinstance(failure, BrokenPipeError):  # `head` wants no more.
+        return status
+    _report_unwritten(argv, failure)
+    return EXIT_NO if status == EXIT_DONE else status
+
+
+def _report_unwritten(argv: Sequence[str], error: OSError) -> None:
+    reason = f"{error.filename or 'standard output'}: {error.strerror}"
+    trouble = Trouble("output", reason, "free some space there, or write elsewhere")
+    report(sys.stderr, _wants_json(argv), trouble)
 
 
 def _run(argv: Sequence[str]) -> int:
@@ -156,9 +161,7 @@ def _prepare_process() -> None:
     gc.set_threshold(COLLECTOR_THRESHOLD)
     gc.freeze()  # Otherwise the collections at exit traverse every loaded module.
     replace_closed_streams()
-    for stream in (sys.stdout, sys.stderr):
-        if isinstance(stream, TextIOWrapper):
-            stream.reconfigure(errors="backslashreplace")
+    sys.stdout, sys.stderr = guarded(sys.stdout), guarded(sys.stderr)
 
 
 def _report_bug(

@@ -44,6 +44,8 @@ def run_export(session: Session) -> int:
             if is_csv
             else _json_lines(page)
         )
+        if not session.is_read():
+            return EXIT_DONE
         count += len(page.body.get("rows", ()))
         if page.last:
             if session.args.log and not count:

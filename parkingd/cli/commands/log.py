@@ -95,6 +95,8 @@ def run_log(session: Session) -> int:
         return _list_journal(session, lines, chosen)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
+    except BrokenPipeError:
+        return EXIT_DONE
 
 
 def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int:
@@ -181,7 +183,7 @@ def _with_copies(
 
 
 def _write(session: Session, lines: EventLines, pages: _Pages, coverage: _Coverage) -> int:
-    """Write the events, and return the exit status."""
+    """Write the events, and return the exit status. Raises BrokenPipeError without a reader."""
     has_header = False
     for events in pages:
         if isinstance(events, Trouble):
@@ -191,6 +193,7 @@ def _write(session: Session, lines: EventLines, pages: _Pages, coverage: _Covera
             lines.widen_for(events)
             session.write(lines.header())
         session.write(lines.lines(events))
+        session.require_reader()
     if not has_header:
         session.write(lines.header() if session.args.follow else ["(none)"])
     coverage.note()

@@ -38,16 +38,20 @@ def run_watch(session: Session) -> int:
         return follow_lines(session, journal, after, lines, args.count)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED  # Ctrl-C is the normal way to stop, so no message is printed.
+    except BrokenPipeError:
+        return EXIT_DONE
 
 
 def follow_lines(
     session: Session, journal: JournalPages, after: int, lines: EventLines, count: int | None = None
 ) -> int:
-    """Print new events as they arrive, and return the exit status."""
+    """Print new events as they arrive, and return the exit status. Raises BrokenPipeError once
+    they are no longer read."""
 
     def write_events(events: Sequence[Document]) -> bool:
         session.write(lines.lines(events))
         session.out.flush()
+        session.require_reader()
         return True
 
     session.out.flush()

@@ -28,6 +28,7 @@ from parkingd.cli.demo.local_cluster import LocalCluster, run_script
 from parkingd.cli.demo.nodes import NAMES, PastMovement, flags_of
 from parkingd.cli.demo.office import DemoOffice
 from parkingd.cli.session.ctl_session import Session
+from parkingd.cli.text.streams import write_error
 from parkingd.cli.top.app import Footer, glyphs_of, run_live
 from parkingd.cli.top.ink import Glyphs, Line
 from parkingd.cli.top.local_nodes import LocalNodes
@@ -277,6 +278,8 @@ def run_demo(session: Session) -> int:
 
 def _say(text: str) -> None:
     print(f"# {text}", flush=True)
+    if write_error(sys.stdout):
+        raise BrokenPipeError  # Nobody sees the demo, so `run_script` ends it.
 
 
 def _play(session: Session) -> int:

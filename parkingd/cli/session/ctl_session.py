@@ -20,6 +20,7 @@ from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.text.error_text import by_remedy, message, shortened, wrapped
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, in_colour
+from parkingd.cli.text.streams import write_error
 from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
@@ -315,12 +316,20 @@ class Session:
         self.out.writelines(f"{line}\n" for line in lines)
 
     def is_read(self) -> bool:
-        """Whether standard output still has a reader: False once the pipe or terminal is closed."""
+        """Whether standard output still has a reader: False once a write has failed, or the pipe
+        or terminal is closed."""
+        if write_error(self.out):
+            return False
         try:
             number = self.out.fileno()
         except OSError:
             return True  # Standard output is not a file.
         return not has_hung_up(number)
+
+    def require_reader(self) -> None:
+        """Raise BrokenPipeError unless `is_read`. The command must catch it."""
+        if not self.is_read():
+            raise BrokenPipeError
 
     def resume_hint(self, seq: int) -> str:
         """The hint on how to resume `watch` at this sequence number."""
