@@ -14,7 +14,7 @@ from functools import lru_cache
 from itertools import chain
 from typing import IO, Final, NamedTuple
 
-from parkingd.formats.lists.car_rows import IN, OUT, RowReader, direction_of, names_exit
+from parkingd.formats.lists.car_rows import IN, OUT, AnyRow, RowReader, direction_of, names_exit
 from parkingd.formats.lists.choices import CARS, IGNORE, NO_CHOICES, Choices, column_flag
 from parkingd.formats.lists.column_names import HARMLESS, LOG
 from parkingd.formats.lists.import_rows import LeftRow, Row
@@ -27,7 +27,7 @@ from parkingd.formats.lists.questions import (
     about_cars,
     about_column,
 )
-from parkingd.formats.lists.records import BadRow, SkippedRow
+from parkingd.formats.lists.records import BadRow
 from parkingd.formats.lists.table import Table
 from parkingd.formats.lists.words import plain
 
@@ -41,8 +41,6 @@ _ENTRY_TIMES: Final = ("date", "time")
 _EXIT_TIMES: Final = ("exit-date", "exit-time")
 _POSITIONS: Final = ("plate", "gate", "time")
 """The columns of a list without a header."""
-
-type AnyRow = Row | LeftRow | BadRow | SkippedRow
 
 
 class ListOptions(NamedTuple):
@@ -125,8 +123,9 @@ class CarList:
                 count += 1
                 continue
             table, rows = block
-            count += len(rows)
-            for column, cells in zip(table.columns, table.count(rows, VALUES_MAX), strict=True):
+            count += len(rows.numbers)
+            table.count(rows, VALUES_MAX)
+            for column, cells in zip(table.columns, rows.columns, strict=False):
                 if column.field in (*_ENTRY_TIMES, *_EXIT_TIMES) or not table.named_width:
                     dates.update(_DATE_WITH_ORDER.findall("\n" + "\n".join(cells)))
         for date in sorted(dates):

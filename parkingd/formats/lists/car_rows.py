@@ -5,10 +5,11 @@ row, unless the row has an exit time.
 """
 
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from functools import lru_cache
+from itertools import starmap
 from operator import itemgetter
-from typing import Final
+from typing import Any, Final
 
 from parkingd.formats.lists.choices import CARS, IGNORE, Choices
 from parkingd.formats.lists.import_rows import LeftRow, Row
@@ -23,7 +24,7 @@ from parkingd.formats.lists.moments import (
     needs_order,
     next_clock_ms,
 )
-from parkingd.formats.lists.plate_cells import BadPlate, read_plate
+from parkingd.formats.lists.plate_cells import BadPlate, are_usual, read_plate
 from parkingd.formats.lists.questions import (
     Question,
     Questions,
@@ -33,7 +34,7 @@ from parkingd.formats.lists.questions import (
     about_surplus,
     about_word,
 )
-from parkingd.formats.lists.records import BadRow, Line, SkippedRow
+from parkingd.formats.lists.records import BadRow, Block, SkippedRow
 from parkingd.formats.lists.table import Column, Table
 from parkingd.formats.lists.time_column import TimeColumn
 from parkingd.formats.lists.words import WORDS, is_empty, is_group, limit_in, plain, words_of
@@ -55,6 +56,7 @@ _FIELDS: Final = tuple(it for it in CARS.fields if it != "direction")
 _STAYING: Final = WORDS["staying"] | WORDS["in_force"] | WORDS["allow"] | WORDS["in"]
 _REGION_LENGTH_MAX: Final = 7
 
+type AnyRow = Row | LeftRow | BadRow | SkippedRow
 type _Said = tuple[str | None, tuple[Question, ...]]
 """The direction of a row, and the questions about its words."""
 
@@ -88,7 +90,6 @@ class RowReader:
         the description of every guess."""
         self._file, self._table, self._choices, self._dates = file, table, choices, dates
         self._gate_of, self._warn = gate_of, warn
-        self._width = len(table.columns)
         places = {it.field: it.place for it in table.columns}
         self._pick = itemgetter(*(places.get(it, -1) for it in _FIELDS))
         self._has_direction = "direction" in places
@@ -99,7 +100,6 @@ class RowReader:
         self._has_times = "time" in places or "date" in places
         self._has_stays = "exit-time" in places or "exit-date" in places
         self._worded = table.having("direction", "note", "device", "gate")
-        self._pick_words = itemgetter(*(it.place for it in self._worded), -1)
         self._said = lru_cache(1_024)(self._direction)
         self._titles = tuple(filter(limit_in, table.titles))
         utc = {it.field for it in table.columns if {"utc", "gmt"} & set(words_of(it.name))}
@@ -107,28 +107,67 @@ class RowReader:
         self._left = TimeColumn(dates.order, bool(utc & {"time", "date", "exit-time", "exit-date"}))
         self._future_ms = time.time() * 1_000 + FUTURE_MS
 
-    def rows(
-        self, lines: Iterable[Line], questions: Questions
-    ) -> list[Row | LeftRow | BadRow | SkippedRow]:
-        """The rows of these lines. Their questions are added to ``questions``."""
-        rows: list[Row | LeftRow | BadRow | SkippedRow] = []
-        for line in lines:
+    def rows(self, block: Block, questions: Questions) -> Sequence[AnyRow]:
+        """The rows of this block. Their questions are added to ``questions``."""
+        blank = [""] * len(block.numbers)
+        columns = [*block.columns, blank]  # The last one serves each field that has no column.
+        fields = self._pick(columns)
+        worded = [columns[it.place] for it in self._worded]
+        words = list(zip(block.marks, *worded, blank, strict=False))
+        surplus = columns[len(self._table.columns) :]
+        said = set(starmap(self._said, set(words)))
+        if not any(map(any, surplus)) and (entries := self._entries(block.numbers, fields, said)):
+            return entries
+        rows: list[AnyRow] = []
+        for number, cells, meant, more in zip(
+            block.numbers,
+            zip(*fields, strict=True),
+            starmap(self._said, words),
+            zip(*surplus, strict=True),
+            strict=True,
+        ):
             try:
-                rows.append(self._read(line))
+                if any(more):
+                    raise Unclear(*about_surplus(self._table, more))
+                rows.append(self._read(number, cells, *meant))
             except ValueError as error:
-                row = questions.failed_row(line.number, line.cells[self._table.car_place], error)
-                rows.append(in_sheet(row, self._table.sheet))
+                rows.append(
+                    in_sheet(questions.failed_row(number, cells[0], error), self._table.sheet)
+                )
         return rows
 
-    def _read(self, line: Line) -> Row | LeftRow | SkippedRow:
+    def _entries(
+        self, numbers: Sequence[int], fields: Sequence[Sequence[str]], said: set[_Said]
+    ) -> list[Row] | None:
+        """What `_read` gives for a whole block, if each row is an entry without a warning."""
+        plates, regions, ats, dates, clocks, *exits = fields
+        is_entry = said <= ({(IN, ())} if self._is_log else {(IN, ()), (None, ())})
+        if not (is_entry and are_usual(plates)) or any(map(any, (regions, *exits))):
+            return None
+        gates: list[Any] = list(map(self._gate_of, ats))
+        times: list[Any] = [None] * len(numbers)
+        if self._has_times:
+            times = list(
+                map(self._came.wall_ms, map(_time_text, dates, clocks) if any(dates) else clocks)
+            )
+            if (
+                str in map(type, times)
+                or is_placeholder(min(times))
+                or max(times) > self._future_ms
+            ):
+                return None
+        return list(map(Row, numbers, plates, gates, times)) if all(gates) else None
+
+    def _read(
+        self,
+        number: int,
+        cells: Sequence[str],
+        direction: str | None,
+        questions: Sequence[Question],
+    ) -> Row | LeftRow | SkippedRow:
         """Raises ValueError. If an invalid row were sent, the daemon would refuse its batch."""
-        number, cells, _, marks, _ = line
-        if len(cells) > self._width and any(cells[self._width :]):
-            raise Unclear(*about_surplus(self._table, cells))
-        cells.append("")  # The cell of each field that has no column.
-        cell, region, at, date, clock, exit_at, exit_date, exit_clock = self._pick(cells)
+        cell, region, at, date, clock, exit_at, exit_date, exit_clock = cells
         left = _time_text(exit_date, exit_clock) if exit_date or exit_clock else ""
-        direction, questions = self._said(self._pick_words(cells), marks)
         if direction == IGNORE:
             return SkippedRow(number, "--word ignores it")
         came = _time_text(date, clock) if date else clock
@@ -168,7 +207,7 @@ class RowReader:
             raise ValueError(plate.reason)
         return plate
 
-    def _direction(self, cells: Sequence[str], marks: Sequence[str]) -> _Said:
+    def _direction(self, marks: Sequence[str], *cells: str) -> _Said:
         """What the cells of the columns with words say, and the marks of their row."""
         said, questions = set(), []
         for text in (*marks, *self._titles):

@@ -5,12 +5,14 @@ The keys of all objects are the columns. A key in a nested object is a column su
 """
 
 import json
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
+from itertools import batched, chain, count
+from operator import itemgetter
 from typing import Any, Final
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.records import BadRow, Line, Sheet
+from parkingd.formats.lists.records import BLOCK_ROWS, BadRow, Block, Line, Sheet
 from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource, is_too_long
 
 ARRAY_LENGTH_MAX: Final = 64 * 1024 * 1024
@@ -19,10 +21,10 @@ DEPTH_MAX: Final = 3
 KEYS_MAX: Final = 1_000
 
 _COMMENTS: Final = ("//", "#", "```")
-_DECODER: Final = json.JSONDecoder()
 
-type _Objects = Callable[[], Iterator[tuple[int, object]]]
-"""Gives each value of the list with its number. A line that is not JSON has a `BadRow`."""
+type _Objects = Callable[[], Iterable[Sequence[Any]]]
+"""Gives the values of the list in batches. A line that is not JSON has its error, and an empty line
+or a comment has `Ellipsis`."""
 
 
 def first_value(source: TextSource) -> str:
@@ -37,7 +39,7 @@ def json_sheet(
     """The list in this file, and the name of its format. For ``known_count``, see `separator_of`.
     Raises UsageError."""
     first = first_value(source)
-    found = _decoded(0, first)
+    found = _decoded(first)
     if not isinstance(found, dict) or _array_in(found, known_count):
         try:
             return _array(source, known_count), "a JSON array, whose objects are counted from 1"
@@ -52,13 +54,14 @@ def _array(source: TextSource, known_count: Callable[[Sequence[str]], int]) -> S
     if text is None:
         raise UsageError("the JSON array is too long", "write one object per line")
     lines = ("" if it.lstrip().startswith(_COMMENTS) else it for it in text.split("\n"))
-    found, title = _decoded(0, "\n".join(lines)), ""
-    if isinstance(found, BadRow):
-        raise UsageError(f"the file is {found.reason}", "save it again as JSON")
+    found, title = _decoded("\n".join(lines)), ""
+    if isinstance(found, ValueError):
+        raise UsageError(f"the file is {found}", "save it again as JSON")
     if isinstance(found, dict) and (array := _array_in(found, known_count)):
         title = _cell({key: "" if it is array else it for key, it in found.items()})
         found = array
-    return _sheet(partial(enumerate, found if isinstance(found, list) else [found], 1), title)
+    objects = found if isinstance(found, list) else [found]
+    return _sheet(lambda: batched(objects, BLOCK_ROWS, strict=False), title)
 
 
 def _array_in(found: dict[str, Any], known_count: Callable[[Sequence[str]], int]) -> list[Any]:
@@ -67,48 +70,76 @@ def _array_in(found: dict[str, Any], known_count: Callable[[Sequence[str]], int]
     return arrays[0] if len(arrays) == 1 and not known_count(tuple(found)) else []
 
 
-def _line_values(source: TextSource) -> Iterator[tuple[int, object]]:
-    for number, line in enumerate(source.lines(), 1):
-        if is_too_long(line):
-            yield number, BadRow(number, f"longer than {LINE_LENGTH_MAX} characters")
-        elif (text := line.strip().removesuffix(",")) and not text.startswith(_COMMENTS):
-            yield number, _decoded(number, text)
+def _line_values(source: TextSource) -> Iterator[Sequence[object]]:
+    for lines in batched(source.lines(), BLOCK_ROWS, strict=False):
+        found = _decoded(f"[{','.join(lines)}]")
+        if (
+            isinstance(found, list)
+            and len(found) == len(lines)
+            and not any(map(is_too_long, lines))
+        ):
+            yield found
+        else:
+            yield list(map(_line_value, lines))
 
 
-def _decoded(number: int, text: str) -> object:
+def _line_value(line: str) -> object:
+    if is_too_long(line):
+        return ValueError(f"longer than {LINE_LENGTH_MAX} characters")
+    text = line.strip().removesuffix(",")
+    return _decoded(text) if text and not text.startswith(_COMMENTS) else ...
+
+
+def _decoded(text: str) -> object:
     try:
-        return _DECODER.decode(text)
+        return json.loads(text)
     except json.JSONDecodeError as error:
         where = f"line {error.lineno}, " if error.lineno > 1 else ""
-        return BadRow(number, f"not JSON: {error.msg} ({where}column {error.colno})")
+        return ValueError(f"not JSON: {error.msg} ({where}column {error.colno})")
     except ValueError, RecursionError:
-        return BadRow(number, "not JSON")
+        return ValueError("not JSON")
 
 
 def _sheet(objects: _Objects, title: str) -> Sheet:
     keys: dict[str, object] = {}
-    for _, found in objects():
-        if isinstance(found, dict):
-            keys |= _flat(found)
+    for batch in objects():
+        for found in batch[:1] if _are_alike(batch) else batch:
+            keys |= _flat(found) if isinstance(found, dict) else {}
         if len(keys) > KEYS_MAX:
             raise UsageError(f"the objects have more than {KEYS_MAX:,} keys", "give a list of cars")
 
-    def lines() -> Iterator[Line | BadRow]:
-        for number, found in objects():
-            if not isinstance(found, dict):
-                yield found if isinstance(found, BadRow) else BadRow(number, "not a JSON object")
+    def lines() -> Iterator[Line | Block | BadRow]:
+        for first, batch in zip(count(1, BLOCK_ROWS), objects()):
+            if _are_alike(batch) and batch[0].keys() == keys.keys():
+                columns = [_cells(list(map(itemgetter(key), batch))) for key in keys]
+                yield Block(range(first, first + len(batch)), columns)
                 continue
-            values = _flat(found)
-            is_whole = len(values) == len(keys)
-            lacks = () if is_whole else {at for at, key in enumerate(keys) if key not in values}
-            yield Line(number, list(map(_cell, map(values.get, keys))), True, (), lacks)
+            for number, found in enumerate(batch, first):
+                if isinstance(found, dict):
+                    values = _flat(found)
+                    lacks = {at for at, key in enumerate(keys) if key not in values}
+                    yield Line(number, _cells(list(map(values.get, keys))), lacks=lacks)
+                elif found is not ...:
+                    reason = found if isinstance(found, ValueError) else "not a JSON object"
+                    yield BadRow(number, str(reason))
 
     return Sheet(lines, title, tuple(keys))
 
 
+def _are_alike(batch: Sequence[Any]) -> bool:
+    """Whether these values are flat objects with the same keys."""
+    if set(map(type, batch)) != {dict} or not batch[0]:
+        return False
+    is_flat = dict not in set(map(type, chain.from_iterable(map(dict.values, batch))))
+    return is_flat and list(chain.from_iterable(batch)) == [*batch[0]] * len(batch)
+
+
+def _cells(values: Sequence[object]) -> list[str]:
+    is_plain = set(map(type, values)) <= {str, int}
+    return list(map(str.strip, map(str, values)) if is_plain else map(_cell, values))
+
+
 def _flat(found: dict[str, object], path: str = "", depth: int = DEPTH_MAX) -> dict[str, object]:
-    if not path and dict not in map(type, found.values()):
-        return found
     values: dict[str, object] = {}
     for name, value in found.items():
         if isinstance(value, dict) and value and depth:
@@ -124,8 +155,6 @@ def _cell(value: object) -> str:
             return text.strip()
         case bool():
             return json.dumps(value)
-        case int():
-            return str(value)
         case None | dict() | list():
             try:
                 return json.dumps(value, ensure_ascii=False).replace('"', "") if value else ""

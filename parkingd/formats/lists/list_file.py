@@ -7,7 +7,7 @@ import os
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from enum import Enum, auto
-from itertools import batched, chain, groupby, islice
+from itertools import batched, chain, groupby, islice, repeat
 from operator import itemgetter
 from typing import IO, Any, Final
 
@@ -25,25 +25,29 @@ from parkingd.formats.lists.header import (
 from parkingd.formats.lists.json_objects import first_value, json_sheet
 from parkingd.formats.lists.plate_cells import tidy
 from parkingd.formats.lists.questions import Questions, Unclear, about_encoding
-from parkingd.formats.lists.records import ITEMS_SHOWN_MAX, BadRow, Line, Sheet, shortened
+from parkingd.formats.lists.records import (
+    BLOCK_ROWS,
+    ITEMS_SHOWN_MAX,
+    BadRow,
+    Block,
+    Line,
+    Sheet,
+    shortened,
+)
 from parkingd.formats.lists.separated import SEPARATORS, separator_of, split_lines
 from parkingd.formats.lists.table import Table
 from parkingd.formats.lists.text_source import TextSource
 from parkingd.formats.lists.words import WORDS, is_group, limit_in, words_of
 from parkingd.formats.lists.workbook import MAGIC_BYTES, Workbook
 
-BLOCK_ROWS: Final = 500
 CUT_OFF: Final = Coded("the last row is incomplete: the file may be cut off", "row_cut_off")
 
-_CAR: Final = re.compile(r"[A-Z -]+\d[A-Z\d -]*|\d[\d -]*[A-Z][A-Z\d -]*")
-"""Matches nearly all plates. A row with such a cell in its column of cars needs no other test."""
+_CARS: Final = re.compile(r"(?:(?:[A-Z -]++\d|\d[\d -]*+[A-Z])[A-Z\d -]*+\n)++")
+"""Matches lines that each have a usual plate. A row with such a plate needs no other test."""
 _RULE: Final = re.compile(r"[-=_*:+ ]*|```\w*")
 """Matches an empty row, a line that is drawn with signs, and the fence of a Markdown block."""
 _SHORT_NAME_MAX: Final = 3
 """A name for the plates that is this short, such as ``Reg``, may also be a plate or a holder."""
-
-type Block = tuple[Table, Sequence[Line]]
-"""Consecutive rows of one table. Each has one cell for each column, and perhaps surplus ones."""
 
 
 class _Kind(Enum):
@@ -54,9 +58,6 @@ class _Kind(Enum):
     HEADING = auto()
     """One text that applies to the rows below it."""
     REMARK = auto()
-
-
-_ROW: Final = _Kind.ROW
 
 
 class ListFile:
@@ -157,18 +158,20 @@ class ListFile:
                     hint += "; if these names are garbled, add --encoding, such as cp1252"
                 raise UsageError(f"{column_flag(field, column)}: the file has no such column", hint)
 
-    def blocks(self) -> Iterator[Block | BadRow]:
-        """All rows, in blocks of at most `BLOCK_ROWS`."""
+    def blocks(self) -> Iterator[tuple[Table, Block] | BadRow]:
+        """All rows. A block has the columns of its table, and perhaps surplus ones."""
         self._remarks, self._remark_count, self._width = [], 0, 0
         for number, sheet in enumerate(self._sheets):
             if number and self._choices.meaning(sheet.title) == IGNORE:
                 continue
-            for table, pairs in groupby(self._rows(number, sheet), itemgetter(0)):
-                rows = map(itemgetter(1), pairs)
-                if table is None:
-                    yield from (in_sheet(it, sheet.title if number else "") for it in rows)
-                else:
-                    yield from ((table, it) for it in batched(rows, BLOCK_ROWS, strict=False))
+            parts = self._rows(number, sheet)
+            for (table, kind), pairs in groupby(parts, lambda it: (it[0], type(it[1]))):
+                found: Iterator[Any] = map(itemgetter(1), pairs)
+                if kind is Line:
+                    found = map(Block.of, batched(found, BLOCK_ROWS, strict=False))
+                yield from (
+                    in_sheet(it, table.sheet) if kind is BadRow else (table, it) for it in found
+                )
 
     def _is_certain(self, text: str) -> bool:
         """A known name for the plates in a script other than Latin confirms a guessed code page."""
@@ -179,47 +182,43 @@ class ListFile:
             it >= "\N{GREEK CAPITAL LETTER HETA}" and self._finder.name_of(it) for it in names
         )
 
-    def _rows(self, number: int, sheet: Sheet) -> Iterator[tuple[Table | None, Any]]:
-        """Each row of a sheet with its table, and each invalid row with None."""
-        lines = sheet.lines()
-        if sheet.keys is None:
-            table, first = self._first_table(number, sheet, lines)
-            lines = chain(first, lines)
-        else:
-            table = self._table(number, sheet.keys, 0, [sheet.title])
+    def _rows(self, number: int, sheet: Sheet) -> Iterator[tuple[Table, Line | Block | BadRow]]:
+        """The rows of a sheet, each with its table."""
+        parts = sheet.lines()
+        if sheet.keys is not None:
+            yield from zip(repeat(self._table(number, sheet.keys, 0, [sheet.title])), parts)
+            return
+        table, first = self._first_table(number, sheet, parts)
         own = (sheet.title,) if number and not is_group(sheet.title, self._groups) else ()
         marks: tuple[str, ...] = own
-        is_apart = False
-        for line in lines:
-            if isinstance(line, BadRow):
-                yield None, line
+        kind = _Kind.ROW
+        for part in chain(first, parts):
+            if isinstance(part, BadRow) or (
+                isinstance(part, Block) and _are_cars(table, part.columns)
+            ):
+                yield table, part._replace(marks=repeat(marks)) if isinstance(part, Block) else part
+                kind = _Kind.ROW
                 continue
-            cells, place = line.cells, table.car_place
-            is_whole = len(cells) >= len(table.columns) > 0
-            is_car = (
-                is_whole
-                and _CAR.fullmatch(cells[place])
-                and cells[place] != table.columns[place].name
-            )
-            kind = _ROW if is_car or sheet.keys is not None else self._kind(line, table, is_apart)
-            is_apart = kind is _Kind.RULE
-            if kind is _ROW:
-                cells += [""] * (len(table.columns) - len(cells))
-                yield table, line._replace(marks=(*line.marks, *marks)) if marks else line
-            elif kind is _Kind.CUT_OFF:
-                yield None, BadRow(line.number, CUT_OFF)
-            elif kind is not _Kind.RULE:
-                text = self._remark(line)
-                if kind is _Kind.HEADER:
+            for line in part.lines() if isinstance(part, Block) else [part]:
+                kind = self._kind(line, table, is_apart=kind is _Kind.RULE)
+                text = "" if kind in (_Kind.ROW, _Kind.CUT_OFF, _Kind.RULE) else self._remark(line)
+                if kind is _Kind.ROW:
+                    cells = line.cells + [""] * (len(table.columns) - len(line.cells))
+                    yield table, Line(line.number, cells, marks=line.marks + marks)
+                elif kind is _Kind.CUT_OFF:
+                    yield table, BadRow(line.number, CUT_OFF)
+                elif kind is _Kind.HEADER:
                     table = self._further_table(number, line, table)
                 elif kind is _Kind.HEADING and text not in table.titles:
                     # Below a heading such as Former residents, the heading Staff may be a part.
                     is_clear = marks == own or not WORDS["allow"].isdisjoint(words_of(text))
                     marks = own if is_clear and is_group(text, self._groups) else (*own, text)
 
-    def _kind(self, line: Line, table: Table, is_apart: bool) -> _Kind:
+    def _kind(self, line: Line, table: Table, *, is_apart: bool) -> _Kind:
         """``is_apart``: an empty row is above the line."""
         cells = line.cells
+        if _are_cars(table, list(zip(cells))):
+            return _Kind.ROW
         filled = [it for it in cells if it]
         if _RULE.fullmatch("".join(filled)):
             return _Kind.RULE
@@ -232,16 +231,16 @@ class ListFile:
         if not line.is_ended and len(cells) < table.whole_width:
             return _Kind.CUT_OFF
         if len(filled) > 1 or not is_text(filled[0]):
-            return _ROW
+            return _Kind.ROW
         place = cells.index(filled[0])
         field = table.columns[place].field if place < len(table.columns) else None
         # In a column such as Holder, a text is more likely a person without a car.
         is_marked = limit_in(filled[0]) if field in (None, HARMLESS, "holder") else place == 0
-        return _Kind.HEADING if is_marked or is_apart or place == table.car_place else _ROW
+        return _Kind.HEADING if is_marked or is_apart or place == table.car_place else _Kind.ROW
 
     def _first_table(
-        self, number: int, sheet: Sheet, lines: Iterator[Line | BadRow]
-    ) -> tuple[Table, list[Line | BadRow]]:
+        self, number: int, sheet: Sheet, lines: Iterator[Line | Block | BadRow]
+    ) -> tuple[Table, list[Line | Block | BadRow]]:
         """Take the first lines. Returns their table, and those that are below its header."""
         first = list(islice(lines, HEADER_ROWS_MAX))
         rows = [
@@ -279,7 +278,9 @@ class ListFile:
         if self._finder.field_of("".join(names[above.car_place :][:1])) in CAR_FIELDS:
             names += [""] * (len(above.columns) - len(names))
             names[: len(above.columns)] = (names[it.place] or it.name for it in above.columns)
-        return self._table(number, names, 0, above.titles)
+        table = self._table(number, names, 0, above.titles)
+        table.whole_width = max(at + 1 for at, it in enumerate(line.cells) if it)
+        return table
 
     def _table(self, number: int, names: Sequence[str], width: int, titles: list[str]) -> Table:
         key = number, tuple(map(tidy, names))
@@ -299,6 +300,15 @@ class ListFile:
         if len(self._remarks) < ITEMS_SHOWN_MAX:
             self._remarks.append(f"line {line.number} ({text[:40]!r})")
         return text
+
+
+def _are_cars(table: Table, columns: Sequence[Sequence[str]]) -> bool:
+    """Whether all rows with these columns are whole, and have a usual plate."""
+    if not 0 < len(table.columns) <= len(columns):
+        return False
+    cars = columns[table.car_place]
+    is_header = table.columns[table.car_place].name in cars
+    return not is_header and _CARS.fullmatch("\n".join(cars) + "\n") is not None
 
 
 def in_sheet(row: BadRow, sheet: str) -> BadRow:

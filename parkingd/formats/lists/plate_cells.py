@@ -2,6 +2,7 @@
 
 import re
 import unicodedata
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
@@ -22,8 +23,9 @@ _ERROR: Final = re.compile(
 """Matches what a spreadsheet shows instead of a value. The names of errors are translated."""
 _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 """Matches a plate of digits that a program has written as a decimal number."""
-_USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]+(?:[ -][A-Za-z0-9ÄÖÜ]+)*")
+_USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]++(?:[ -][A-Za-z0-9ÄÖÜ]++)*+")
 """The form of nearly all plates, and of no date. A match is valid unless it is too long."""
+_ALL_USUAL: Final = re.compile(f"{_USUAL.pattern}(?:\n{_USUAL.pattern})*+")
 _BROKEN: Final = re.compile(f"[\ud800-\udfff{UNDECODED}]")
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 """Control characters, as in ANSI colour codes, whose letters and digits would become part of the
@@ -58,6 +60,13 @@ def tidy(text: str) -> str:
     if text.isascii() and text.isprintable():
         return text
     return " ".join(unicodedata.normalize("NFC", text.replace("\0", "")).split())
+
+
+def are_usual(cells: Sequence[str]) -> bool:
+    """Whether each of these cells is a valid plate that needs no cleaning."""
+    text = "\n".join(cells)
+    is_short = max(map(len, cells)) <= PLATE_LENGTH_MAX and text.count("\n") < len(cells)
+    return is_short and _ALL_USUAL.fullmatch(text) is not None
 
 
 def shown_cell(cell: str) -> str:

@@ -214,9 +214,9 @@ def about_word(column: Column, cell: str, meanings: Sequence[str], *fields: str)
 
 
 def about_surplus(table: Table, cells: Sequence[str]) -> Iterator[Question]:
-    """The questions about the cells beyond the last column. A separator in a text may have moved
-    the other cells too."""
-    for number, cell in enumerate(cells[len(table.columns) :], len(table.columns) + 1):
+    """The questions about these cells beyond the last column. A separator in a text may have
+    moved the other cells too."""
+    for number, cell in enumerate(cells, len(table.columns) + 1):
         if cell:
             reason = f"the header has no name for the cell in column {number}"
             advice = "correct the row, or give that column a field with --column"
@@ -265,7 +265,8 @@ def _likely_fields(column: Column) -> list[str]:
         fields += ["plate", "tag"] if may_be_tags(column) else ["plate"]
     if any(plain(it) in YES_AND_NO or not plain(it) for it in sample):
         fields += ["access", "blocked", "direction", "gate"]
-    return fields or ["access", "blocked", "group", "reason", "holder", "direction", "gate"]
+    texts = ["access", "blocked", "group", "reason", "holder", "direction", "gate"]
+    return fields or texts + ["region"] * all(len(it) <= 3 and it.isalpha() for it in sample)
 
 
 def _may_limit(column: Column) -> bool:

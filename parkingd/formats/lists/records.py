@@ -1,8 +1,14 @@
-"""The common form of all file formats: sheets, which consist of lines of cells."""
+"""The common form of all file formats: sheets, which consist of lines of cells.
 
-from collections.abc import Callable, Collection, Iterator, Sequence
+Most of a long file is passed on in blocks of some hundred rows, which are stored by column. What
+concerns every cell of a column then needs no Python code for each row.
+"""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from itertools import repeat, zip_longest
 from typing import Final, NamedTuple
 
+BLOCK_ROWS: Final = 500
 ITEMS_SHOWN_MAX: Final = 10
 
 
@@ -19,6 +25,26 @@ class Line(NamedTuple):
     """What else applies to the row, such as ``struck-through`` or the text of a heading."""
     lacks: Collection[int] = ()
     """The indexes of the columns for which a JSON object has no key."""
+
+
+class Block(NamedTuple):
+    """Consecutive lines, by column."""
+
+    numbers: Sequence[int]
+    columns: Sequence[Sequence[str]]
+    marks: Iterable[tuple[str, ...]] = repeat(())
+    lacks: Iterable[Collection[int]] = repeat(())
+
+    @classmethod
+    def of(cls, lines: Iterable[Line]) -> Block:
+        """The block of these lines. Short ones are filled with empty cells."""
+        numbers, cells, _, marks, lacks = zip(*lines, strict=True)
+        return cls(numbers, list(zip_longest(*cells, fillvalue="")), marks, lacks)
+
+    def lines(self) -> Iterator[Line]:
+        """Its lines."""
+        cells = map(list, zip(*self.columns, strict=True))
+        return map(Line, self.numbers, cells, repeat(True), self.marks, self.lacks)
 
 
 class BadRow(NamedTuple):
@@ -38,8 +64,8 @@ class SkippedRow(NamedTuple):
 class Sheet(NamedTuple):
     """A text file, or one sheet of a spreadsheet."""
 
-    lines: Callable[[], Iterator[Line | BadRow]]
-    """Reads it from its start. An empty row has no cell with a value."""
+    lines: Callable[[], Iterator[Line | Block | BadRow]]
+    """Reads it from its start. Without ``keys``, its first `BLOCK_ROWS` lines are in no block."""
     title: str = ""
     """What the file calls it."""
     keys: tuple[str, ...] | None = None

@@ -3,10 +3,10 @@
 import csv
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from itertools import islice
+from itertools import islice, repeat
 from typing import Final
 
-from parkingd.formats.lists.records import BadRow, Line
+from parkingd.formats.lists.records import BLOCK_ROWS, BadRow, Block, Line
 from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, is_too_long
 
 QUOTED_LINES_MAX: Final = 200
@@ -35,13 +35,19 @@ def separator_of(beginning: Sequence[str], known_count: Callable[[Sequence[str]]
     return max(SEPARATORS, key=rank)
 
 
-def split_lines(texts: Iterator[str], separator: str) -> Iterator[Line | BadRow]:
+def split_lines(texts: Iterator[str], separator: str) -> Iterator[Line | Block | BadRow]:
     """The rows of these lines. A quote that is never closed fails only its own line."""
-    ahead: deque[str] = deque()
+    ahead = deque(islice(texts, BLOCK_ROWS))
     number = 0
-    while text := ahead.popleft() if ahead else next(texts, ""):
+    while ahead or (ahead := deque(islice(texts, BLOCK_ROWS))):
+        if number and len(ahead) == BLOCK_ROWS and (columns := _columns(ahead, separator)):
+            yield Block(range(number + 1, number + 1 + BLOCK_ROWS), columns)
+            number += BLOCK_ROWS
+            ahead.clear()
+            continue
+        text = ahead.popleft()
         number += 1
-        if len(text) > LINE_LENGTH_MAX and is_too_long(text):
+        if is_too_long(text):
             yield BadRow(number, f"longer than {LINE_LENGTH_MAX} characters")
         elif number == 1 and text.startswith(_DECLARATION):
             continue
@@ -64,6 +70,23 @@ def split_lines(texts: Iterator[str], separator: str) -> Iterator[Line | BadRow]
                 text = ahead.popleft()
             yield Line(number, cells, text[-1] == "\n")
             number += taken
+
+
+def _columns(texts: Sequence[str], separator: str) -> list[list[str]]:
+    """The cells of each column; none unless each line is one whole row of the same width."""
+    text = "".join(texts)
+    if text.count("\n") < len(texts):
+        return []
+    if '"' in text:
+        try:
+            rows = list(csv.reader(texts, strict=True, delimiter=separator, skipinitialspace=True))
+            columns = list(zip(*rows, strict=True)) if len(rows) == len(texts) else []
+        except csv.Error, ValueError:
+            return []
+        return [list(map(str.strip, it)) for it in columns]
+    width, *others = (it + 1 for it in set(map(str.count, texts, repeat(separator))))
+    cells = [] if others else list(map(str.strip, separator.join(texts).split(separator)))
+    return [cells[at::width] for at in range(width) if cells]
 
 
 def _fields(texts: Sequence[str], separator: str) -> list[str] | None:

@@ -1,17 +1,16 @@
 """A header, and the field of each of its columns."""
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from dataclasses import field as default
-from itertools import islice
 from typing import Final
 
 from parkingd.formats.lists.choices import IGNORE, Choices, Vocabulary, references
 from parkingd.formats.lists.column_names import CAR_FIELDS, HARMLESS, Name, is_harmless
 from parkingd.formats.lists.header import HeaderFinder
 from parkingd.formats.lists.plate_cells import tidy
-from parkingd.formats.lists.records import Line
+from parkingd.formats.lists.records import Block
 from parkingd.formats.lists.words import is_empty, plain
 
 _SHARED: Final = ("access", "blocked", "allowed", "direction", "device", "kind", "note")
@@ -102,16 +101,13 @@ class Table:
         """The columns of these fields. None stands for the unknown columns."""
         return [it for it in self.columns if it.field in fields]
 
-    def count(self, lines: Iterable[Line], values_max: float) -> list[tuple[str, ...]]:
-        """Add these rows to the `Column.values`, until a column has this many different ones.
-        Returns the cells of each column."""
-        by_column = list(islice(zip(*(it.cells for it in lines), strict=False), len(self.columns)))
-        for column, cells in zip(self.columns, by_column, strict=True):
+    def count(self, block: Block, values_max: float) -> None:
+        """Add these rows to the `Column.values`, until a column has this many different ones."""
+        for column, cells in zip(self.columns, block.columns, strict=False):
             if len(column.values) < values_max:
                 column.values.update(cells)
             elif "" in cells:
                 column.values[""] += 1
-        return by_column
 
     def _settle(self, rivals: list[Column], meanings: list[Name], flags: Vocabulary) -> None:
         """Decide which of the columns for one field are read."""

@@ -1,17 +1,19 @@
 """The rows of an import: one unusual row among many, and their batches."""
 
 import io
+from unittest.mock import patch
 
 import pytest
 
-from parkingd.formats.lists import text_source
+from parkingd.formats.lists import json_objects, list_file, separated, text_source
 from parkingd.formats.lists.car_list import CarList, ListOptions, Row
+from parkingd.formats.lists.car_rows import RowReader
 from parkingd.formats.lists.import_rows import (
     BATCH_BYTES_MAX,
     ROW_BYTES,
     in_batches,
 )
-from parkingd.formats.lists.records import BadRow
+from parkingd.formats.lists.records import BLOCK_ROWS, BadRow
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 pytestmark = pytest.mark.slow
@@ -52,6 +54,50 @@ def test_an_unusual_row_changes_no_other_row(line):
     _, rows, _ = read(table("plate,gate,time\n", [(90, line)]) + "\n")
     usual = [it[1:] for it in rows if it[1].startswith("CAR")]
     assert usual == [(f"CAR{number}", 1 + number % 4, NOON_MS) for number in range(130)]
+
+
+def assert_read_alike(header, usual, odd):
+    """Reading whole blocks by column gives the same rows as reading them line by line."""
+    lines = [usual.format(number) for number in range(3 * BLOCK_ROWS)]
+    lines.insert(BLOCK_ROWS + 90, odd)
+    text = header + "\n".join(lines)
+    by_block = read(text)
+    with (
+        patch.object(separated, "_columns", return_value=[]),
+        patch.object(json_objects, "_are_alike", return_value=False),
+        patch.object(list_file, "_are_cars", return_value=False),
+        patch.object(RowReader, "_entries", return_value=None),
+    ):
+        assert by_block == read(text)
+
+
+@pytest.mark.parametrize("line", ODD_LINES)
+def test_an_unusual_row_is_read_alike_by_block_and_by_line(line):
+    assert_read_alike("plate,gate,time\n", f"CAR{{}},1,{NOON}", line)
+
+
+@pytest.mark.parametrize(
+    ("header", "usual", "odd_lines"),
+    [
+        ("plate;gate\n", "K-A {};1", ("SUM;1", "TÖL 1;1", "Ж1;1", "A1;1;x", "A1", ";")),
+        ("PLATE 1;gate\n", "K-A {};1", ("PLATE 1;gate", "Old ones;")),
+        ('"plate","gate"\n', '"A {}","1"', ('"A  1","1"', '"A\t1",1', '"A\n1",1', '"A1', "A1,1")),
+        ("plate,gate,date,time\n", "A{},1,1.8.2026,8:00", ("A1,1,,8:00", "A1,1,1.8.2026,NULL")),
+        ("plate,gate,direction\n", "A{},1,in", ("A1,1,out", "A1,1,", "A1,1,xyz")),
+        ("plate,gate,country\n", "A{},1,", ("A1,1,D", "A1,1,Netherlands")),
+        ("plate,gate,time,exit time\n", "A{},1,2026-08-01,", ("A1,1,2026-08-01,2026-08-02",)),
+        (
+            "",
+            '{{"plate": "A{}", "gate": 1}}',
+            ('{"gate": 1, "plate": "B"}', '{"plate": " B", "gate": 1.0}', "{}", "7", "// B", "",
+             '{"plate": "B", "gate": true}', '{"plate": "B", "gate": 1, "a": {"id": 1}}',
+             '{"plate": "B", "gate": 1} {}', '{"plate": "B\\n1", "gate": 1}'),
+        ),
+    ],
+)  # fmt: skip
+def test_every_form_is_read_alike_by_block_and_by_line(header, usual, odd_lines):
+    for line in (usual.format(7), *odd_lines):
+        assert_read_alike(header, usual, line)
 
 
 @pytest.mark.parametrize(

@@ -116,6 +116,10 @@ def test_a_row_with_a_car_is_no_header(count):
     assert len(plates("\n".join(("Name,Type,Credential", *rows)), "plate=3")) == count
 
 
+def test_the_last_row_of_a_narrower_table_is_not_cut_off():
+    assert len(plates("Plate;Name;Phone\nAB123;Bob;1\nPlate;Name\nCD456;Al")) == 2
+
+
 def test_a_vanity_plate_is_no_second_header():
     assert len(plates("Plate,Name\nABC101,Example Ltd\nREG,Sample Ltd\nABC102,Other Ltd")) == 3
 
