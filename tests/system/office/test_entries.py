@@ -311,8 +311,8 @@ def test_the_next_file_lifts_the_block_of_a_word(site: Site, tmp_path: Path, wor
     preview(desk, file, f"Plate,Status\nRES101,{word}\nRES102,Active\n")
     desk.click("Preview")
     if is_unknown := word == "Suspended":
-        enter(desk, "“Suspended”: these cars are blocked", "Preview")
-    desk.sees("The file has 2 plates. 1 will be blocked.")
+        enter(desk, "These cars are blocked", "Next")
+    desk.sees("Will be blocked: 1")
     confirm(desk, "Import")
     assert site.meets("RES101") == "plate_denied"
     preview(desk, file, "Plate,Status\nRES101,Active\nRES102,Active\n")
@@ -329,7 +329,7 @@ def test_a_blocked_row_blocks_although_its_date_has_passed(site: Site, tmp_path:
     text = "Plate,Status,Expiry date\nRES101,Blocked,2020-12-31\nRES102,Active,2090-12-31\n"
     preview(site.desk, tmp_path / "residents.csv", text)
     site.desk.click("Preview")
-    site.desk.sees("1 will be blocked.")
+    site.desk.sees("Will be blocked: 1")
     confirm(site.desk, "Import")
     assert site.meets("RES101") == "plate_denied"
 
@@ -341,6 +341,8 @@ def test_an_imported_renewal_applies_after_an_attendants_block(site: Site, tmp_p
     preview(desk, tmp_path / "renewals.csv", "Plate,Until\nRES101,2090-12-31\n")
     desk.click("Preview")
     desk.sees("A block denies these plates during their tickets: RES101")
+    desk.sees("Will be blocked: 1")
+    desk.click("What is new for 1 plate")
     desk.sees("→ until Dec 31, 2090")
     confirm(desk, "Import")
     site.leap_to(25)
@@ -352,13 +354,14 @@ def test_an_imported_renewal_applies_after_an_attendants_block(site: Site, tmp_p
 def test_all_changes_of_a_plate_fit_into_one_request(site: Site, tmp_path: Path) -> None:
     """The 480 rows of the last plate and the 25 before them are too many for one request."""
     desk, file = site.desk, tmp_path / "days.csv"
-    header = "plate,from,until,reason\n"
+    header = "plate,from,until,note\n"
     days = "".join(f"ZZ999,{site.date(it)},{site.date(it)},old\n" for it in range(1, 241))
     file.write_text(header + days)
     site.node.read("list", "import", str(file))
     others = "".join(f"AB{it},,,\n" for it in range(100, 125))
     preview(desk, file, header + others + days.replace("old", "new"))
     desk.click("Preview")
+    desk.click("What is new for 26 plates")
     desk.sees("And 232 more.")
     confirm(desk, "Import")
     desk.sees("Imported: 26.")

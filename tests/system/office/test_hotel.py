@@ -66,24 +66,21 @@ def test_three_mornings(tmp_path: Path) -> None:
         )
         desk.fill("[name=group]", "guests")
         desk.click("Replace this group")
-        desk.fill("[name=dates]", "day-first")
         desk.click("Preview")
         desk.click("Columns and options")
         for place, meaning in ((1, "holder"), (6, "ignore"), (7, "permit")):
             desk.fill(f".fields label:nth-child({place}) select", meaning)
+        desk.fill(".fields label:nth-last-child(2) select", "day-first")
         check(desk, "hotel-question")
-        for answer in (
-            "Column “Departure”: valid until",
-            "“Confirmed”: these cars may come in",
-            "“Cancelled”: leave out",
+        for subject, answer in (
+            ("“Arrival”", "The first valid day"),
+            ("“Departure”", "The last valid day"),
+            ("“Cancelled”", "These rows do not count"),
         ):
+            desk.sees(subject, "#question")
             desk.click(answer)
-            desk.click("Preview")
-        desk.sees("1 line has no car")
-        desk.sees("not used", "tbody")
-        desk.click("Columns and options")
-        desk.fill(".fields label:nth-child(2) select", "from")
-        desk.sees("as valid from", "tbody")
+            desk.click("Next")
+        desk.sees("1 row has no car")
         confirm(desk)
         assert admitted(lot) == {STAYS, CANCELS, UNPAID, RETURNS}
 
@@ -92,7 +89,7 @@ def test_three_mornings(tmp_path: Path) -> None:
         staying.append((NEXT_DAY, 0, 3, "Confirmed"))
         choose_bookings(desk, file, *staying, (CANCELS, -1, 3, "Cancelled"))
         desk.sees(f"A block denies these plates during their tickets: {UNPAID}")
-        assert desk.evaluate("document.querySelector('[name=dates]').value") == "day-first"
+        desk.sees("Day first")
         check(desk, "hotel-remembered")
         confirm(desk)
         assert admitted(lot) == {STAYS, NEXT_DAY}
@@ -113,9 +110,9 @@ def test_three_mornings(tmp_path: Path) -> None:
         assert [len(it["later"]) for it in guests] == [0, 1, 0]  # No old stay is left.
 
         stored = desk.evaluate("Object.values(localStorage).join()")
-        assert [it for it in ("Confirmed", "Party", "QH", "Guest") if it in stored] == ["Confirmed"]
+        assert [it for it in ("Cancelled", "Party", "QH", "Guest") if it in stored] == ["Cancelled"]
         choose_bookings(desk, file, *staying)
         desk.click("Forget the answers")
-        desk.sees("Which is right?")
+        desk.sees("Question 1 of")
         assert "guests" not in desk.evaluate("JSON.stringify(localStorage)")
         assert desk.faults() == []

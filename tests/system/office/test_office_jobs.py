@@ -129,8 +129,8 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
         lot.sign_in(desk, "day-desk", "attendant")
         desk.click("Known plates")
         for file, previewed, listed in (
-            (tickets, "Added: 1", "Example Ltd"),
-            (renewal, "Changed: 1", "Ending within 30 days: 0"),
+            (tickets, "Will get in: 1", "Example Ltd"),
+            (renewal, "What is new for 1 plate", "Ending within 30 days: 0"),
         ):
             desk.click("Import")
             desk.choose_file(file)

@@ -203,27 +203,12 @@ def test_a_file_is_imported_after_its_preview(lot: AttendedLot, desk: Desk, tmp_
     desk.click("Import")
     desk.choose_file(file)
     desk.click("Preview")
-    desk.sees("1 line is left out")
+    desk.sees("Left out: 1")
     assert desk.violations() == []
     assert "QI100" not in str(lot.daemons[0].read("list"))
     desk.click("Import")
     desk.sees("Imported: 120.")
     desk.sees("until Dec 31, 2099", "table")
-
-
-def test_an_unclear_file_is_read_as_the_user_chooses(desk: Desk, tmp_path: Path) -> None:
-    file = tmp_path / "tenants.csv"
-    file.write_text("plate,access,Xyz\nQU 1,perhaps,2099-12-31\nQU 2,allow,2099-12-31\n")
-    desk.click("Known plates")
-    desk.click("Import")
-    desk.choose_file(file)
-    for answer in ("Column “Xyz”: valid until", "“perhaps”: these cars are blocked"):
-        desk.click("Preview")
-        desk.click(answer)
-        assert desk.violations() == []
-    desk.click("Preview")
-    desk.sees("The file has 2 plates. 1 will be blocked.")
-    desk.sees("until Dec 31, 2099", "dialog")
 
 
 def test_an_operator_changes_a_device_a_setting_and_the_access(

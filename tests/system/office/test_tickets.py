@@ -38,24 +38,15 @@ def listed(lot: AttendedLot, group: str) -> dict[str, Any]:
     return {it["plate"]: it for it in lot.daemons[0].read("list", "--group", group)["items"]}
 
 
-def preview(desk: Desk, file: Path, group: str, *answers: str, replace: bool = False) -> None:
+def preview(desk: Desk, file: Path, group: str, *, replace: bool = False) -> None:
     desk.go_to("plates")
     desk.click("Import")
     desk.choose_file(file)
     desk.fill("[name=group]", group)
     if replace:
         desk.click("Replace this group")
-    for label in answers:
-        desk.click("Preview")
-        desk.click(label)
     desk.click("Preview")
-    desk.sees("The file has")
-
-
-def sees_line(desk: Desk, line: str) -> None:
-    """Waits for this line in the table of columns."""
-    rows = "[...document.querySelectorAll('dialog tbody tr')]"
-    desk.until(rf"{rows}.some((it) => it.innerText.replace(/\s+/g, ' ').trim() === {line!r})", line)
+    desk.sees("at the barrier")
 
 
 def check_filled(desk: Desk, name: str) -> None:
@@ -78,12 +69,12 @@ def test_a_file_with_names_is_renewed_and_replaced(
 ) -> None:
     file = tmp_path / "Dauerparker.csv"
     rows = [f"QY-AK {it}0;Bäckerei {it};Platz {it};{SOON}" for it in (11, 12, 13)]
-    lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);;;"]
+    lines = ["Kennzeichen;Name;Stellplatz;Gültig bis", *rows, "HD-EF 56 (neu);Kiosk;;"]
     file.write_text("\n".join(lines), "cp1252")
     preview(desk, file, "season")
     desk.click("Columns and options")
     desk.fill(".fields label:nth-child(3) select", "reason")
-    sees_line(desk, "Stellplatz as note Platz 11 Platz 12 Platz 13")
+    desk.sees("Stellplatz: note")
     check(desk, "preview")
     desk.click("Import")
     desk.sees("Imported: 3.")
@@ -91,7 +82,8 @@ def test_a_file_with_names_is_renewed_and_replaced(
     rows = [f"QYAK110,,{SOON},", f"QYAK110,{NEXT},{END},tue-thu", f"QYAK120,,{SOON},"]
     file.write_text("\n".join(("plate,from,until,days", *rows)))
     preview(desk, file, "season", replace=True)
-    desk.sees("Removed: 1")
+    desk.sees("Lose their ticket: 1")
+    desk.click("What is new for 1 plate")
     desk.sees("New: Bäckerei 11 · season · from")
     check(desk, "replace")
     lot.daemons[0].read("list", "add", "QYAK110", "--merge", "--permit", "P17")
@@ -188,46 +180,17 @@ def test_the_monthly_jobs(lot: AttendedLot, size: tuple[int, int]) -> None:
         assert desk.faults() == []
 
 
-def test_a_second_column_of_plates_can_be_chosen(
+def test_a_second_column_of_plates_needs_no_answer(
     lot: AttendedLot, desk: Desk, tmp_path: Path
 ) -> None:
     file = tmp_path / "residents.csv"
     file.write_text("Plate,Second car\nRES101 / RES102,RES103\n")
     preview(desk, file, "residents")
     desk.sees("several cars of one holder")
-    desk.click("Columns and options")
-    desk.evaluate("document.querySelectorAll('select')[1].focus()")
-    desk.press("ArrowDown")
-    sees_line(desk, "Second car as plate RES103")
+    desk.sees("Second car: plate")
     desk.click("Import")
     desk.sees("Imported: 3.")
     assert list(listed(lot, "residents")) == ["RES101", "RES102", "RES103"]
-
-
-def test_the_preview_shows_the_values_with_which_cars_may_come_in(
-    lot: AttendedLot, desk: Desk, tmp_path: Path
-) -> None:
-    file = tmp_path / "permits.csv"
-    rows = [f"PER1{n:02},{n + 1},,allowed,Resident" for n in range(20)]
-    rows.append("PER120,21,1.1.2020 - 31.12.2020,<b>resting,Suspended")
-    file.write_text("\n".join(("Plate,Bay,Period,Parking,Type", *rows)))
-    preview(desk, file, "")
-    sees_line(desk, "Bay not used 1 2 3 4 5 and 16 more")
-    sees_line(desk, "Period not used empty 20 1.1.2020 - 31.12.2020 1")
-    sees_line(desk, "Parking as status allowed 20 <b>resting 1")
-    sees_line(desk, "Type as group Resident 20 Suspended 1")
-    assert desk.evaluate("document.querySelector('dialog .banner')") is None
-    check(desk, "columns")
-    desk.click("Columns and options")
-    desk.fill(".fields label:nth-child(6) select", "deny")
-    sees_line(desk, "Parking as status allowed 20")
-    sees_line(desk, "Type as group Resident 20")
-    check(desk, "columns-word")
-    desk.click("Import")
-    desk.sees("Imported: 21.")
-    assert not admits(lot, "PER120")
-    assert "resting" in desk.evaluate("Object.values(localStorage).join()")
-    assert [it for it in lot.daemons if "resting" in it.stderr()] == []
 
 
 def admits(lot: AttendedLot, plate: str) -> bool:

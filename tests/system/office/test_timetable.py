@@ -248,7 +248,7 @@ def test_each_form_warns_of_hours_that_were_probably_meant_for_the_afternoon(sit
     desk.evaluate("document.querySelector('dialog details').open = true")
     pick(desk, until="2569-11-15")
     save(desk, hours="9-5")
-    desk.sees("The hours 9-5 are read as 09:00-05:00, until the next day.")
+    desk.sees("The hours 9-5 run until the next day. If that is meant, write 09:00-05:00.")
     desk.sees("An end is over 100 years ahead: 2569-11-16 00:00.")
 
     desk.go_to("settings")

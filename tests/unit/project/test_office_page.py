@@ -9,7 +9,9 @@ from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
-from parkingd.formats.lists.workbook import SHEET_WARNINGS
+from parkingd.formats.lists.choices import CODE_PAGES, DATE_ORDERS, IGNORE, KNOWN_PLATES
+from parkingd.formats.lists.known_list import ONLY_A_CAR
+from parkingd.formats.lists.sheets.rows import HIDDEN, STRUCK
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.wire.previous_release import UPGRADE_FIRST
@@ -65,7 +67,7 @@ def coded_sentences() -> Iterator[tuple[str, set[str | None]]]:
 def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> None:
     sent = [*coded_sentences(), *((f"device_{code}", set()) for code in BARRIER_FAULTS)]
     sent += [(JUST_READ, {"plate"}), (UPGRADE_FIRST, {"names"})]
-    sent += [(code, placeholders(text)) for code, text in SHEET_WARNINGS.items()]
+    sent += [("removals_held", {"count"})]  # The page makes it of `ListPreview.held_removals`.
     texts = {
         key.partition(".")[2]: en for key, (en, _) in TEXTS.items() if key.startswith("remark.")
     }
@@ -73,6 +75,22 @@ def test_every_remark_is_translated_with_the_values_that_the_node_sends() -> Non
     without_text = {"invalid_value", "no_token", *re.findall(r"\w+", hidden)}
     assert {code for code, _ in sent} == texts.keys() | without_text
     assert [code for code, values in sent if placeholders(texts.get(code, "")) - values] == []
+
+
+def test_the_import_has_a_text_for_everything_that_the_reader_asks_and_offers() -> None:
+    def keys(kind: str) -> set[str]:
+        found = (re.fullmatch(rf"import\.{kind}\.([\w-]+)", key) for key in TEXTS)
+        return {it[1] for it in found if it} - {"none"}
+
+    source = "".join(it.read_text() for it in (ROOT / "parkingd/formats/lists").glob("*.py"))
+    kinds = set(re.findall(r'\bQuestion\(\s*"(\w+)"', source)) - {"gate"}  # Only a log has gates.
+    assert keys("ask") == kinds | {"surplus", "empty"}
+    assert keys("means") == {*KNOWN_PLATES.fields, IGNORE}
+    assert keys("word") == keys("answer.word") == {*KNOWN_PLATES.meanings, IGNORE}
+    assert keys("mark") == keys("ask.mark") == {HIDDEN, STRUCK, ONLY_A_CAR}
+    assert keys("dates") == set(DATE_ORDERS)
+    (table,) = re.findall(r"ENCODINGS = \{([^}]*)", SOURCES["views/import-answers.js"])
+    assert keys("encoding") == set(re.findall(r'([\w-]+)"?:', table)) == {"utf-8", *CODE_PAGES}
 
 
 def test_no_text_has_an_internal_word() -> None:

@@ -125,18 +125,18 @@
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
- * @typedef {{column: string | null, word: string | null, meaning: string, example: string}} Answer
- * @typedef {{reason: string, answers: Answer[], column: string | null}} Question
- * @typedef {{column: string, name: string, meaning: string, example: string,
+ * @typedef {{option: "column" | "word" | "dates" | "encoding" | "deny", subject: string,
+ *   meaning: string, others: string[]}} Answer
+ * @typedef {{kind: "cars" | "column" | "blocks" | "word" | "mark" | "dates" | "encoding",
+ *   reason: string, answers: Answer[], column: string | null, values: string[], lines: number[],
+ *   row_count: number}} Question
+ * @typedef {{column: string, name: string, meaning: string | null, example: string,
  *   has_statuses: boolean}} ListColumn
- * @typedef {{row_count: number, columns: {column: string, name: string, meaning: string,
- *   values: {value: string, count: number | null}[], omitted: number}[]}} ListTable
- * @typedef {List<ListRow> & {columns: Record<string, string>, unused: string[],
- *   header: ListColumn[], table: ListTable | null, without_car: number,
- *   plates: number, blocked: number, last_removals: number,
+ * @typedef {List<ListRow> & {header: ListColumn[], questions: Question[], is_refused: boolean,
+ *   plates: number, without_car: number, held_removals: number, last_removals: number,
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,
- *   left_out: FailedRow[], warnings: string[], question: Question | null}} ListPreview
+ *   left_out: FailedRow[], warnings: string[], remarks?: Remark[]}} ListPreview
  * @typedef {{accepted: number, skipped: number, failed: FailedRow[],
  *   warnings: string[]}} ImportResult
  */

@@ -3,6 +3,7 @@
 import { FRAME } from "./tables/frame.js";
 import { GATES } from "./tables/gates.js";
 import { HOLIDAYS } from "./tables/holidays.js";
+import { IMPORT } from "./tables/import.js";
 import { NOTIFICATIONS } from "./tables/notifications.js";
 import { PLATES } from "./tables/plates.js";
 import { PROBLEMS } from "./tables/problems.js";
@@ -20,6 +21,7 @@ export const TEXTS = {
   ...TIMETABLE,
   ...HOLIDAYS,
   ...PLATES,
+  ...IMPORT,
   ...REPORTS,
   ...SETUP,
   ...SETTINGS,

@@ -13,11 +13,8 @@ import { batchesOf } from "./entry-writes.js";
 const NAMED_MAX = 8;
 /** The preview has shown these warnings in its own way. */
 export const SHOWN = [
-  "unused_columns",
-  "column_in_doubt",
-  "read_as_tags",
-  "tags_as_plates",
   "word_unused",
+  "plates_expired",
   "schedule_zone",
   "access_shortened",
   "details_replaced",
@@ -27,16 +24,29 @@ export const SHOWN = [
 const OF_WHOLE_FILE = ["holder_has_others", "end_far_ahead"];
 
 /**
+ * The remark that an import removes nothing, although it is to replace a group.
+ * @param {ListPreview} preview
+ * @returns {import("../api/documents.js").Remark | undefined}
+ */
+export function sparing(preview) {
+  const count = preview.held_removals;
+  if (count > 0) return { code: "removals_held", text: "", values: { count } };
+  return remarksIn(preview).find((it) => it.code === "nothing_removed");
+}
+
+/**
  * Sends an import. After a failure the whole import can be repeated: unchanged entries are skipped.
  * @param {ListPreview} preview
  * @param {(done: number) => boolean} goesOn Asked before each request.
  */
-export async function send({ items, changes, unchanged, last_removals: lastCount }, goesOn) {
+export async function send(preview, goesOn) {
+  const { items, changes, unchanged, last_removals: lastCount } = preview;
   const leaving = new Set(changes.filter((it) => it.change === "removed").map((it) => it.plate));
   const writes = batchesOf(items.slice(0, items.length - lastCount));
   const removals = batchesOf(items.slice(items.length - lastCount));
   const total = { accepted: 0, removed: 0, unchanged };
-  const warnings = new Map();
+  const spared = sparing(preview);
+  const warnings = new Map(spared ? [["", spared]] : []);
   /** @type {Set<string | undefined>} */
   const refused = new Set();
   for (const rows of [...writes, ...removals]) {

@@ -1,53 +1,38 @@
 /** Importing known plates: the node reads the file, and nothing changes before the preview. */
 
-import { post, RequestError } from "../api/client.js";
+import { RequestError } from "../api/client.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { state, update } from "../app/state.js";
-import { errorText, remarkOf, remarks, remarksIn } from "../text/problems.js";
+import { errorText, remarks, remarksIn, technical, translated } from "../text/problems.js";
 import { t } from "../text/translate.js";
-import { field } from "../widgets/controls.js";
+import { actionButton, field } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
-import {
-  argumentsOf,
-  meaningFields,
-  noAnswers,
-  optionFields,
-  optionsOf,
-  questionView,
-  takeAnswer,
-} from "./import-answers.js";
-import { forget, recall, remember, remembersAny } from "./import-memory.js";
-import { SHOWN, send } from "./import-requests.js";
-import { tableView } from "./import-table.js";
-import { changesView, leftOutView } from "./plate-changes.js";
+import { meaningFields, optionFields, optionsOf, readingText } from "./import-answers.js";
+import { remembersAny } from "./import-memory.js";
+import { questionView } from "./import-question.js";
+import { startReading } from "./import-reading.js";
+import { SHOWN, send, sparing } from "./import-requests.js";
+import { changesView, outcomesView } from "./plate-changes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
-/** @typedef {import("./import-answers.js").Answers} Answers */
-/** @typedef {{name: string, file: string}} Upload The content is in base64. */
-
-const FILE_BYTES_MAX = 1024 * 1024;
+/** @typedef {import("./import-reading.js").Reading} Reading */
 
 export function openImportDialog() {
   /** @type {File | undefined} */
   let file;
-  const hasOptions = () => Object.values(optionsOf(dialog?.values ?? {})).some(Boolean);
   /** @param {boolean} isAsked Otherwise the preview opens only for a remembered header. */
   const open = async (isAsked) => {
     const chosen = file;
     if (!chosen) return;
-    const upload = await uploadOf(chosen);
-    const header = remembersAny() ? await headerOf(upload) : [];
-    const remembered = await recall(header);
-    if (state.dialog !== dialog || file !== chosen) return;
-    if (!isAsked && (!remembered || hasOptions())) return;
-    const answers = remembered ?? noAnswers();
-    if (hasOptions()) {
-      const options = optionsOf(dialog?.values ?? {});
-      Object.assign(answers, options, { dates: options.dates || answers.dates });
-    }
-    await openPreview(upload, header, answers, Boolean(remembered));
+    const reading = await startReading(chosen);
+    const options = optionsOf(dialog?.values ?? {});
+    const hasOptions = Object.values(options).some(Boolean);
+    if (!isAsked && (!reading.memory || hasOptions)) return;
+    if (hasOptions) Object.assign(reading.answers, options);
+    if (hasOptions || reading.memory) await reading.read();
+    if (state.dialog === dialog && file === chosen) openStep(reading);
   };
   const onchange = (/** @type {Event} */ event) => {
     file = /** @type {HTMLInputElement} */ (event.target).files?.[0];
@@ -76,147 +61,136 @@ export function openImportDialog() {
 }
 
 /**
- * With an order of dates, and nothing to replace, every readable file gives its header.
- * @param {Upload} upload
+ * Shows the next question about the file, or else its preview. Every answer can be changed in both.
+ * Each step is a dialog of its own, so that it opens at its top.
+ * @param {Reading} reading
  */
-async function headerOf(upload) {
-  return (await post("list_preview", { ...upload, dates: "day-first" })).header ?? [];
-}
-
-/** @param {File} file */
-async function uploadOf(file) {
-  if (file.size > FILE_BYTES_MAX) throw new RequestError(413, { code: "too_large" });
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const content = btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  return { name: file.name, file: content };
-}
-
-/**
- * Shows the next question about the file, or else its changes. Every answer can be changed in both.
- * @param {Upload} upload
- * @param {ListPreview["header"]} header
- * @param {Answers} answers
- * @param {boolean} isRemembered
- * @returns {Promise<void>}
- */
-async function openPreview(upload, header, answers, isRemembered) {
-  /** @type {ListPreview | undefined} Undefined if the file is refused. */
-  let found;
-  /** @type {import("../app/dom.js").Child} */
-  let refusal;
+function openStep(reading) {
+  const { answers } = reading;
   /** Once open, the fields stay open. */
   let showsFields = false;
   let progress = "";
-  let requestCount = 0;
-  const question = () => found?.question;
-  const reread = async () => {
-    requestCount += 1;
-    const own = requestCount;
-    try {
-      const answer = await post("list_preview", { ...upload, ...argumentsOf(answers) });
-      if (own !== requestCount) return;
-      [found, refusal, header] = [answer, undefined, answer.header ?? header];
-    } catch (error) {
-      if (!(error instanceof RequestError)) throw error;
-      if (header.length === 0) header = await headerOf(upload);
-      if (own === requestCount) [found, refusal, showsFields] = [undefined, errorText(error), true];
-    }
+  /** @param {() => unknown} action */
+  const stepAfter = async (action) => {
+    await action();
+    if (state.dialog === dialog) openStep(reading);
   };
-  const onChange = () => run(crypto.randomUUID(), reread);
+  /** @type {StepButton} */
+  const stepButton = (label, action) => actionButton(label, label, () => stepAfter(action));
+  const onChange = () => run(crypto.randomUUID(), () => reading.change());
   const onOptions = () => {
     Object.assign(answers, optionsOf(dialog?.values ?? {}));
     onChange();
   };
-  const onForget = async () => {
-    await forget(header);
-    await openPreview(upload, header, noAnswers(), false);
-  };
   const body = () => {
     if (progress) return h("p", { role: "status" }, progress);
-    const asked = question();
-    const forgetButton = h("button", { type: "button", onclick: onForget }, t("import.forget"));
+    const { found, error, questions, header, memory } = reading;
+    const [question] = questions;
+    const skipAll = () => {
+      for (const it of questions) reading.skipped.add(it.reason);
+    };
+    showsFields ||= Boolean(error) || question?.answers.length === 0;
     const fields = [
-      meaningFields(answers, header, found?.table?.columns ?? [], onChange),
+      meaningFields(answers, header, onChange),
       h("div.stack", { onchange: onOptions }, optionFields(answers)),
       h("p.soft.small", {}, t("import.remembers")),
     ];
     return [
-      refusal && banner("bad", refusal),
-      asked ? questionView(asked, header) : found && summaryView(found, answers),
-      isRemembered &&
-        h("div.row", { key: "memory" }, h("p.small", {}, t("import.remembered")), forgetButton),
+      error &&
+        h(
+          "div",
+          { key: "error", tabindex: -1, autofocus: true },
+          banner("bad", refusalText(error)),
+        ),
+      question ? questionView(question, reading) : found && previewView(found, reading, stepButton),
+      questions.length > 1 &&
+        reading.maySkip &&
+        h("div", { key: "skip" }, stepButton(t("import.skip_all"), skipAll)),
+      (memory || error) &&
+        h(
+          "div.row",
+          { key: "memory" },
+          memory && h("p.small", {}, t("import.remembered")),
+          stepButton(t("import.forget"), () => reading.forget()),
+        ),
       h(
         "details",
         { key: "answers", open: showsFields },
         h("summary", {}, t("import.answers")),
         h("div.stack", {}, fields),
       ),
-      found && !asked && resultView(found),
+      found && !question && changesView(found),
     ];
   };
   const goesOn = (/** @type {number} */ done) => {
-    progress = t("import.progress", { done, total: found?.changes.length });
+    progress = t("import.progress", { done, total: reading.found?.changes.length });
     update();
     return state.dialog === dialog;
   };
-  const isReady = () => !question() && Boolean(found?.plates || found?.items.length);
   const submit = async (/** @type {import("../app/state.js").Values} */ values) => {
-    const asked = question();
-    if (asked) takeAnswer(answers, asked, Number(values.answer));
-    if (!isReady()) return openPreview(upload, header, answers, isRemembered);
+    if (!reading.isReady) return stepAfter(() => reading.answer(values.answer));
     // The rows name entries by their values, which may have changed since the preview.
-    const shown = JSON.stringify(found?.changes);
-    await reread();
-    if (!found || question() || JSON.stringify(found.changes) !== shown)
+    const shown = JSON.stringify(reading.found?.changes);
+    await reading.read();
+    const { found } = reading;
+    if (!found) return stepAfter(() => undefined);
+    if (!reading.isReady || JSON.stringify(found.changes) !== shown)
       throw new RequestError(0, { code: "usage", reason: t("import.outdated") });
-    await remember(header, answers);
+    await reading.remember();
     await send(found, goesOn).finally(() => {
       progress = "";
     });
   };
-  const previous = state.dialog;
-  await reread();
-  if (state.dialog !== previous) return;
   openDialog({
-    title: upload.name,
+    title: reading.name,
     body,
     style: "large",
     submit,
     get confirm() {
-      if (!isReady()) return t("import.preview");
+      const { found, questions, isReady } = reading;
+      if (!found || !isReady) return t(questions.length > 0 ? "import.next" : "import.preview");
+      if (sparing(found)) return t("import.confirm.sparing");
       return t(answers.replace ? "import.confirm.replace" : "plates.import");
     },
   });
   const { dialog } = state;
 }
 
+/** @typedef {(label: string, action: () => unknown) => import("../app/dom.js").Child} StepButton */
+
 /**
- * @param {ListPreview} preview
- * @param {Answers} answers
+ * The file was readable without answers, so they are the cause of a refusal.
+ * @param {RequestError} error
  */
-function summaryView(preview, { group, replace }) {
-  const { plates, blocked, table, without_car: withoutCar } = preview;
-  const total = t(plates > 0 ? "import.found" : "import.nothing", { count: plates });
-  return [
-    h(
-      "p",
-      {},
-      h("b", {}, total),
-      blocked > 0 && ` ${t("import.blocked", { count: blocked })}`,
-      withoutCar > 0 && ` ${t("import.without_car", { count: withoutCar })}`,
-      " ",
-      replace ? h("b", {}, t("import.replaces", { group })) : t("import.kept"),
-    ),
-    table && tableView(table),
-  ];
+function refusalText(error) {
+  if (error.code !== "usage") return errorText(error);
+  const known = translated(error.remark);
+  return [known ?? t("import.misfit"), !known && technical([error.message, error.hint])];
 }
 
-/** @param {ListPreview} preview */
-function resultView(preview) {
+/**
+ * @param {ListPreview} preview
+ * @param {Reading} reading
+ * @param {StepButton} stepButton
+ */
+function previewView(preview, reading, stepButton) {
+  const { held_removals: count, questions, plates } = preview;
+  const { group, replace } = reading.answers;
   const warnings = remarksIn(preview).filter(({ code }) => !SHOWN.includes(code));
+  const confirmRemovals = () => Object.assign(reading, { maxRemovals: count }).read();
+  const askAgain = () => Object.assign(reading, { skipped: new Set(), step: 0 });
+  const title = t(plates > 0 ? "import.outcomes" : "import.nothing");
   return [
+    h("h3.step", { key: "preview", tabindex: -1, autofocus: true }, title),
+    count > 0 &&
+      banner("warn", [
+        h("p", {}, h("b", {}, t("import.held", { count, group })), " ", t("import.held.hint")),
+        h("div.buttons.held", {}, stepButton(t("import.held.confirm"), confirmRemovals)),
+      ]),
+    outcomesView(preview),
+    questions.length > 0 && h("div", { key: "ask" }, stepButton(t("import.ask_again"), askAgain)),
     warnings.length > 0 && banner("warn", remarks(warnings)),
-    leftOutView(preview.left_out.filter((row) => remarkOf(row).code !== "no_car")),
-    changesView(preview),
+    !sparing(preview) && h("p", {}, replace ? t("import.replaces", { group }) : t("import.kept")),
+    h("p.soft.small", {}, t("import.read", { how: readingText(reading.answers, preview.header) })),
   ];
 }
