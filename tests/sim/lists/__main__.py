@@ -18,18 +18,19 @@ def main():
     with TemporaryDirectory() as folder:
         for seed in range(*map(int, args.seeds.split(":"))):
             for user in USERS:
-                faults, is_refused, story = play(seed, user, Path(folder))
+                faults, is_damaged, has_flags, story = play(seed, user, Path(folder))
+                counts[user, "needed flags"] += has_flags
                 if faults:
                     print(f"seed {seed}, {user}: {faults}", flush=True)
                     if args.trace:
                         print(story, end="\n\n")
                     counts.update((user, it) for it in ("failed", *faults))
                 else:
-                    counts[user, "damage named" if is_refused else "true list"] += 1
-    outcomes = ("true list", "damage named", "failed")
-    print(" " * 28, *(f"{user:>7}" for user in USERS))
+                    counts[user, "damage named" if is_damaged else "true list"] += 1
+    outcomes = ("true list", "damage named", "failed", "needed flags")
+    print(" " * 40, *(f"{user:>7}" for user in USERS))
     for kind in (*outcomes, *sorted({kind for _, kind in counts} - set(outcomes))):
-        print(f"{kind:28}", *(f"{counts[user, kind]:7}" for user in USERS))
+        print(f"{kind:40}", *(f"{counts[user, kind]:7}" for user in USERS))
     return int(any(counts[user, "failed"] for user in USERS))
 
 

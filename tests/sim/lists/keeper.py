@@ -11,6 +11,7 @@ from random import Random
 from string import digits
 from typing import NamedTuple
 
+from tests.sim.lists.advice import Flag
 from tests.support.workbooks import Formatted, Formula, open_document, workbook
 
 _LETTERS = {"A": "BCDFGHJKLMNPRSTVWXZ", "0": digits, "1": digits[1:], "H": "ABCDF"}
@@ -46,6 +47,7 @@ _ACCESS = (
 _ODD_ACCESS = (("On hold", "yes", "no"), ("Locked out", "x", ""))
 _OTHER_COLUMNS = {"Phone 1": "z10 1000000", "Bay": "10", "Contract": "100000", "Space": "A-10"}
 _TITLES = ("Residents", "Parking list 2027", "Garage 2, as of 3 March")
+_HEADING = "Floor 2"
 
 
 class Household(NamedTuple):
@@ -91,12 +93,22 @@ class KeptList:
         self._damage()
         self.content = self._saved()
 
-    def meaning_of(self, column):
-        """The meaning of the column with this name or number; None if there is no such column."""
-        for number, it in enumerate(self.columns, 1):
-            if column.casefold() in (str(number), it.name.casefold()):
-                return it.meaning
-        return None
+    @property
+    def facts(self):
+        """The flags that are true of the file."""
+        yes_blocks = "deny" in map(self.words.get, ("yes", "ja", "x"))
+        fields = {"holder": ("holder", "ignore"), "access": ["blocked" if yes_blocks else "access"]}
+        words = self.words | dict.fromkeys((*_TITLES, _HEADING), "allow")
+        return [
+            *(
+                Flag("column", f"{field}={label}")
+                for number, it in enumerate(self.columns, 1)
+                for label in filter(None, (it.name, number))
+                for field in fields.get(it.meaning, [it.meaning])
+            ),
+            *(Flag("word", f"{word}={meaning}") for word, meaning in words.items()),
+            Flag("dates", self.date_order),
+        ]
 
     def _has(self, trait, chance):
         if has_it := self._rng.random() < chance:
@@ -184,7 +196,7 @@ class KeptList:
             self._merged += [(top, x, top + 1, x) for x in range(width)]
         if can_merge and width > 1 and self._has("heading", 0.1):
             self._merged.append((len(self._rows), 0, len(self._rows), width - 1))
-            self._rows.append(["Floor 2", *[""] * (width - 1)])
+            self._rows.append([_HEADING, *[""] * (width - 1)])
 
     def _merge_names_of_plates(self, top):
         """One name stands above both columns, perhaps with their numbers in a second row."""

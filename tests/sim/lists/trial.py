@@ -2,6 +2,8 @@
 
 An intact file must give the true list, so no importer passes by refusing. If a spreadsheet has
 destroyed a value, the import must name that line, and only that household may be missing.
+In every round of questions, the flags so far also go into a real import on another node, which
+must admit no car that the truth keeps out.
 """
 
 from datetime import UTC, datetime, timedelta
@@ -22,47 +24,68 @@ MOVED_OUT, STAFF = "OE55UUU", "EI77YYY"
 class Verdict(NamedTuple):
     faults: dict[str, str]
     """An example of each kind of fault."""
-    is_refused: bool
-    """Whether the file, or a damaged row of it, was refused."""
+    is_damaged: bool
+    """Whether a damaged row has failed."""
+    has_flags: bool
     story: str
 
 
 def play(seed, user_name, folder):
     rng = Random(seed)
-    (box,) = lot_with("a", admit="known")
-    node = Entrances(box)
-    kept = KeptList(rng, datetime.fromtimestamp(box.now.wall_ms / 1_000, UTC).date())
+    node = _node()
+    now_ms = node.box.now.wall_ms
+    kept = KeptList(rng, datetime.fromtimestamp(now_ms / 1_000, UTC).date())
     file = folder / f"list.{kept.suffix}"
     file.write_bytes(kept.content)
-    node.http("list_add", plate=STAFF, group="staff")
+    present = []
     if replaces := rng.random() < 0.4:
         # A row that begins later leaves a present ticket in effect.
         begun = [it for it in kept.households if (it.first_day or kept.today) <= kept.today]
-        for key in (MOVED_OUT, *(key for it in begun[::2] for key in it.keys[:2])):
-            node.http("list_add", plate=key, group=GROUP)
+        present = [MOVED_OUT, *(key for it in begun[::2] for key in it.keys[:2])]
+    for key in present:
+        node.http("list_add", plate=key, group=GROUP)
     before = _entries(node)
-    user = USERS[user_name](kept, node, replaces)
-    with patch("time.time_ns", lambda: box.now.wall_ms * 1_000_000):
-        ending = user.imports(file)
+    user, faults = USERS[user_name](kept, file, replaces), {}
+    with patch("time.time_ns", lambda: now_ms * 1_000_000):
+        for _ in user.rounds(node):
+            user.run(other := _node(), is_dry=False)
+            faults |= {f"hasty import: {it}": key for it, key in _wrong_tickets(kept, other)}
+        ending = user.run(node, is_dry=False)
     judge = _faults_of_refusal if ending.refusal else _faults_of_import
-    faults = dict(judge(kept, node, before, ending))
-    is_refused = bool(ending.refusal or ending.reported & kept.damaged.keys())
-    return Verdict(faults, is_refused, "\n".join((str(kept), *user.transcript)))
+    faults |= judge(kept, node, before, ending)
+    is_damaged = bool(ending.failed & kept.damaged.keys())
+    return Verdict(faults, is_damaged, bool(user.flags), "\n".join((str(kept), *user.transcript)))
+
+
+def _node():
+    node = Entrances(*lot_with("a", admit="known"))
+    node.http("list_add", plate=STAFF, group="staff")
+    return node
+
+
+def _wrong_tickets(kept, node):
+    """The faults of a list that may still lack cars."""
+    entries = _entries(node)
+    del entries[STAFF]
+    for household in kept.households:
+        for key in household.keys:
+            if (entry := entries.pop(normalise_plate(key), None)) and entry[0] != "deny":
+                yield from ((it, key) for it in _faults_of_car(household, key, entry, kept, node))
+    yield from (("invented entry", key) for key, it in entries.items() if it[0] != "deny")
 
 
 def _faults_of_refusal(kept, node, before, ending):
-    if not any(f"line {line})" in ending.refusal for line in kept.damaged):
-        yield "refused without a way out", ending.refusal.splitlines()[0]
+    yield "refused without a way out", ending.refusal
     if _entries(node) != before:
         yield "a refusal changed the list", ""
 
 
 def _faults_of_import(kept, node, before, ending):
     after = _entries(node)
-    excused = [it for line, it in kept.damaged.items() if line in ending.reported]
+    excused = [it for line, it in kept.damaged.items() if line in ending.failed]
     if len(excused) < len(kept.damaged):
         yield "damage not reported", f"line {min(kept.damaged)}"
-    for line in ending.reported - kept.damaged.keys() if ending.has_failed else ():
+    for line in ending.failed - kept.damaged.keys():
         yield "intact row rejected", f"line {line}"
     for household in kept.households:
         for key in household.keys:

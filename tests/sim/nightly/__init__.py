@@ -1,1 +1,1 @@
-"""Nightly imports of generated lists: what a release read rightly, the tree reads rightly too."""
+"""Nightly imports of generated lists, with and without answers to the questions. See `judge`."""

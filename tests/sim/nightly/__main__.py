@@ -1,4 +1,4 @@
-"""Plays nightly imports on the previous release and on the tree, and groups the differences."""
+"""Plays nightly imports on the tree and on the previous release, and groups the findings."""
 
 import shlex
 import sys
@@ -10,12 +10,11 @@ from tempfile import TemporaryDirectory
 from textwrap import indent
 
 from tests import ROOT
-from tests.sim.nightly.judge import faults, findings, true_nights
+from tests.sim.nightly.judge import Plays, faults, findings, true_nights
 from tests.sim.nightly.nights import Keeper
+from tests.sim.nightly.owner import amend
 from tests.sim.nightly.versions import OTHER_DATES, Version
 from tests.system.upgrade.release import PREVIOUS, unpack
-
-TREE = "tree"
 
 
 def main():
@@ -25,51 +24,60 @@ def main():
     parser.add_argument("--trace", action="store_true", help="also print the earlier nights")
     args = parser.parse_args()
     seeds = range(*map(int, args.seeds.split(":")))
-    right, cases = Counter(), defaultdict(list)
-    for seed, keepers, outcomes in _played(seeds, args.tree.resolve()):
-        keeper = keepers[TREE]
-        for name, it in outcomes.items():
-            right[name] += true_nights(keepers[name], it) == len(keeper.nights)
-        for found in findings(keeper, outcomes[PREVIOUS], outcomes[TREE]):
+    counts, cases = Counter(), defaultdict(list)
+    for seed, keeper, amendment, plays in _played(seeds, args.tree.resolve()):
+        counts["needed flags"] += bool(amendment.flags)
+        for name, truth, outcomes in _with_truths(keeper, plays):
+            counts[f"all true: {name}"] += true_nights(truth, outcomes) == len(outcomes)
+        for found in findings(keeper, amendment, plays):
             shown = range(0 if args.trace else found.night, found.night + 1)
-            story = "\n".join(line for it in shown for line in _story(keepers, outcomes, it))
+            story = "\n".join(it for n in shown for it in _story(keeper, amendment, plays, n))
             cases[found.is_failure, found.cause].append((seed, story))
     _report(cases)
-    print(f"of {len(seeds)} sequences, read rightly:", *(f"{k}: {n}" for k, n in right.items()))
-    if not right[PREVIOUS]:
-        print("FAILED: the release read no sequence rightly, so too little was compared")
+    print(f"of {len(seeds)} jobs:", *(f"{n:5} {it}" for it, n in counts.items()), sep="\n")
+    if not counts["all true: release"] and len(seeds) > 10:
+        print("FAILED: the release read no job rightly, so too little was compared")
         return 1
     return int(any(is_failure for is_failure, _ in cases))
 
 
-def _played(seeds, tree):
-    """Yields each seed, and its keepers and outcomes by version."""
+def _played(seeds, source):
+    """Yields each seed with its keeper, the owner's amendment, and the outcomes."""
     with TemporaryDirectory() as name, ExitStack() as stack:
-        folder, versions = Path(name), {}
-        unpack(PREVIOUS, source := folder / PREVIOUS)
-        versions[PREVIOUS] = stack.enter_context(Version(source, folder / "release-home"))
-        versions[TREE] = stack.enter_context(Version(tree, folder / "home"))
+        folder = Path(name)
+        unpack(PREVIOUS, folder / PREVIOUS)
+        release = stack.enter_context(Version(folder / PREVIOUS, folder / "release-home"))
+        tree = stack.enter_context(Version(source, folder / "home"))
         for seed in seeds:
-            keeper = Keeper(seed)
-            keepers = {PREVIOUS: keeper.without_blocks_by_hand(), TREE: keeper}
-            for it, version in versions.items():
-                version.send(keeper.layout, keepers[it].nights)
-            yield seed, keepers, {it: version.receive() for it, version in versions.items()}
+            keeper, outcomes = Keeper(seed), []
+            amendment = amend(keeper, tree)
+            for version, truth in ((tree, keeper), (release, keeper.without_blocks_by_hand())):
+                original = version.play(truth)
+                amended = version.play(truth, amendment.flags) if amendment.flags else original
+                outcomes += original, amended
+            yield seed, keeper, amendment, Plays(*outcomes)
 
 
-def _story(keepers, outcomes, number):
-    layout, night = keepers[TREE].layout, keepers[TREE].nights[number]
+def _with_truths(keeper, plays):
+    for name, outcomes in plays._asdict().items():
+        truth = keeper.without_blocks_by_hand() if name.endswith("release") else keeper
+        yield name.replace("_", " "), truth, outcomes
+
+
+def _story(keeper, amendment, plays, number):
+    layout, night = keeper.layout, keeper.nights[number]
     yield f"night {number + 1}, {night.day}"
     for words in (*night.by_hand, layout.command):
         yield f"$ parkingd-ctl {shlex.join(words)}"
+    yield f"the owner adds: {shlex.join(map(str, amendment.flags))}"
     yield indent(layout.text(night.rows).rstrip("\n"), "  | ")
-    for name, nights in outcomes.items():
-        outcome, truth = nights[number], keepers[name].nights[number]
-        wrong = dict.fromkeys(f"{it}: {kind}" for kind, it in faults(layout, truth, outcome) if it)
-        yield "; ".join((f"{name}: status {outcome.status}", *wrong))
+    for name, truth, outcomes in _with_truths(keeper, plays):
+        outcome = outcomes[number]
+        found = faults(layout, truth.nights[number], outcome)
+        wrong = dict.fromkeys(f"{it}: {kind}" for kind, it in found if it)
+        others = dict(zip(OTHER_DATES, (it for it, _ in outcome.on_other_dates), strict=True))
+        yield "; ".join((f"{name}: status {outcome.status}, by days from then {others}", *wrong))
         yield indent(outcome.messages.rstrip(), "    ")
-    statuses = (status for status, _ in outcomes[TREE][number].on_other_dates)
-    yield f"{TREE}'s status by days from then: {dict(zip(OTHER_DATES, statuses, strict=True))}"
 
 
 def _report(cases):

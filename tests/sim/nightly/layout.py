@@ -6,6 +6,7 @@ from datetime import timedelta
 from random import Random
 from typing import NamedTuple
 
+from tests.sim.lists.advice import Flag
 from tests.sim.nightly import vocabulary
 from tests.support.workbooks import workbook
 
@@ -25,7 +26,7 @@ class Column(NamedTuple):
 
 
 class Layout:
-    """Most commands explain all that their file needs. Some do not, and may be refused."""
+    """Most commands explain the limits in their file, and few explain its other columns."""
 
     def __init__(self, rng: Random):
         self._rng = rng
@@ -48,10 +49,34 @@ class Layout:
     def has(self, meaning):
         return any(it.meaning == meaning for it in self.columns)
 
-    def label(self, meaning):
-        """The name or the number of the column with this meaning."""
-        (number,) = (n for n, it in enumerate(self.columns, 1) if it.meaning == meaning)
-        return str(number) if self.header == "missing" else self.columns[number - 1].name
+    def meaning_of(self, label):
+        """The meaning of the column with this name or number."""
+        numbered = enumerate(self.columns, 1)
+        return next((it.meaning for n, it in numbered if label in (it.name, str(n))), None)
+
+    @property
+    def facts(self):
+        """The flags that are true of the file."""
+        words = self._words if self.kind in ("billing", "bookings") else ()
+        meanings = ("allow", "deny" if self.kind == "billing" else "ignore")
+        yes_blocks = words and words[1] in ("yes", "ja", "x", "1")
+        fields = {
+            "access": ["blocked" if yes_blocks else "access"],
+            "booking": ["access"],
+            "harmless": ["ignore"],
+            "holder": ["holder"] if self.keeps_holders else ["holder", "ignore"],
+        }
+        return [
+            *(
+                Flag("column", f"{field}={number if self.header == 'missing' else name}")
+                for number, (name, meaning) in enumerate(self.columns, 1)
+                for field in fields.get(meaning, [meaning])
+            ),
+            *(Flag("word", f"{word}={it}") for word, it in zip(words, meanings, strict=False)),
+            Flag("dates", "month-first" if self._date_form.startswith("%m") else "day-first"),
+            Flag("encoding", self._encoding),
+            *([Flag("deny")] if self.kind == "blocks" else []),
+        ]
 
     def rows(self, cars, day):
         rows = [[self._cell(column, car, day) for column in self.columns] for car in cars]

@@ -89,6 +89,8 @@ class Keeper:
                 -self._rng.randint(1, 5), self._rng.choice(vocabulary.NAMES_LIKE_DENIALS)
             )
         self._has_attendant = self.layout.kind != "blocks" and self._has(0.5)
+        self._has_exodus = self.layout.replaces and self._has(0.2)
+        """Whether the list begins long, and loses many cars on the third night."""
         self._cars: list[Car] = []
         self.nights = [self._night(number) for number in range(self._rng.randint(3, 5))]
 
@@ -114,8 +116,10 @@ class Keeper:
         self._day += timedelta(self._rng.choice((1, 1, 1, 3, 20)))
         self._by_hand = []
         # The first car stays as it is, so that no file is empty or blocks every car.
-        cars = [*self._cars[:1], *map(self._changed, self._cars[1:])]
-        for _ in range(self._rng.randint(0, 2) if number else self._rng.randint(2, 6)):
+        leaving = 0.6 if self._has_exodus and number == 2 else 0.1
+        cars = [*self._cars[:1], *(self._changed(it, leaving) for it in self._cars[1:])]
+        first_count = 12 if self._has_exodus else self._rng.randint(2, 6)
+        for _ in range(self._rng.randint(0, 2) if number else first_count):
             cars.append(self._newcomer(is_first=not cars))
         if self._has_attendant:
             cars[1:] = map(self._attended, cars[1:])
@@ -149,13 +153,13 @@ class Keeper:
         )
         return replace(car, is_blocked=is_debtor or layout.kind == "blocks")
 
-    def _changed(self, car):
+    def _changed(self, car, leaving_chance):
         layout = self.layout
         if car.is_expected and self._has(0.6):
             return replace(car, has_row=True, is_listed=True, is_expected=False)
         if not (car.has_row and car.is_listed and car.plate):
             return car
-        if self._has(0.1):
+        if self._has(leaving_chance):
             is_cancelled = layout.kind == "bookings" and layout.replaces
             is_listed = not layout.replaces
             return replace(car, has_row=is_cancelled, is_listed=is_listed, history="a leaver")

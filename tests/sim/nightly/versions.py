@@ -21,7 +21,7 @@ class Outcome(NamedTuple):
     messages: str
     entries: dict[str, dict]
     admitted: list[list[str]]
-    """The admitted plates on each day of `Night.visits`; empty after a refusal."""
+    """The admitted plates on each day of `Night.visits`."""
     on_other_dates: list[tuple[int, str]]
     """The status and the messages of each dry run."""
 
@@ -31,7 +31,7 @@ class Outcome(NamedTuple):
 
 
 class Version:
-    """A context manager. `send` and `receive` are separate, so that versions work in parallel."""
+    """A context manager."""
 
     def __init__(self, source: Path, home: Path):
         home.mkdir()
@@ -52,34 +52,45 @@ class Version:
     def __exit__(self, *_):
         self._process.communicate()
 
-    def send(self, layout, nights):
-        self._steps_by_night = [self._steps(layout, it) for it in nights]
-        steps = [step for steps in self._steps_by_night for step in steps]
-        print(json.dumps(steps), file=self._process.stdin, flush=True)
+    def dry_run(self, layout, night, flags):
+        """The messages on a new node."""
+        command = [*layout.command, *map(str, flags), "--dry-run"]
+        return self._results([*_preparation(layout, night), ("ctl", command)])[-1][1]
 
-    def receive(self) -> list[Outcome]:
+    def play(self, keeper, flags=()) -> list[Outcome]:
+        layout, steps = keeper.layout, []
+        command = [*layout.command, *map(str, flags)]
+        for night in keeper.nights:
+            cars = [
+                (it.plate, it.region if layout.cameras_send_region else "") for it in night.cars
+            ]
+            steps += _preparation(layout, night)
+            steps += (("ctl", [*command, "--dry-run"], it * _DAY_S) for it in OTHER_DATES)
+            steps.append(("imports", command, [_seconds(it, hour=12) for it in night.visits], cars))
+        results = self._results(steps)
+        return [
+            Outcome(*results[at], results[at - len(OTHER_DATES) : at])
+            for at, step in enumerate(steps)
+            if step[0] == "imports"
+        ]
+
+    def _results(self, steps):
+        print(json.dumps(steps), file=self._process.stdin, flush=True)
         line = self._process.stdout.readline()
         assert line, "a worker has ended; its error is above"
-        results, outcomes = iter(json.loads(line)), []
-        for steps in self._steps_by_night:
-            _, _, *commands, imported = (next(results) for _ in steps)
-            by_hand = len(commands) - len(OTHER_DATES)
+        results = json.loads(line)
+        for step, result in zip(steps, results, strict=True):
             # `list unblock` fails if a file has lifted the block, and the judge reports that.
-            results_by_hand = zip(steps[2 : 2 + by_hand], commands, strict=False)
-            errors = [it for (_, words), it in results_by_hand if it[0] and "unblock" not in words]
-            assert not errors, errors
-            outcomes.append(Outcome(*imported, commands[by_hand:]))
-        return outcomes
+            assert step[0] != "ctl" or step[1][1] != "add" or result[0] == 0, (step, result)
+        return results
 
-    def _steps(self, layout, night):
-        plates = [(it.plate, it.region if layout.cameras_send_region else "") for it in night.cars]
-        return [
-            ("wait", _seconds(night.day, hour=2)),
-            ("write", layout.file_name, b64encode(layout.content(night.rows)).decode()),
-            *(("ctl", words) for words in night.by_hand),
-            *(("ctl", [*layout.command, "--dry-run"], it * _DAY_S) for it in OTHER_DATES),
-            ("imports", layout.command, [_seconds(it, hour=12) for it in night.visits], plates),
-        ]
+
+def _preparation(layout, night):
+    return [
+        ("wait", _seconds(night.day, hour=2)),
+        ("write", layout.file_name, b64encode(layout.content(night.rows)).decode()),
+        *(("ctl", words) for words in night.by_hand),
+    ]
 
 
 def _seconds(day, hour):

@@ -17,7 +17,7 @@ from pathlib import Path
 from unittest.mock import patch
 
 from parkingd.cli.ctl import main
-from parkingd.cli.session.ctl_session import EXIT_BUG, EXIT_USAGE, Session
+from parkingd.cli.session.ctl_session import EXIT_BUG, Session
 from parkingd.core.plates.normalization import REGION_MARK
 from tests.sim.models.entrances import Entrances
 from tests.support.ruled_lots import lot_with
@@ -55,8 +55,6 @@ class Site:
     def imports(self, words, times_s, plates):
         """The status, the messages, the entries by plate, and the cars that are then admitted."""
         status, messages = self.ctl(words)
-        if status == EXIT_USAGE:
-            return status, messages, {}, []
         entries = {it["plate"].split(REGION_MARK)[0]: it for it in self._node.http("list")["items"]}
         return status, messages, entries, self._drive(times_s, plates)
 
