@@ -4,8 +4,9 @@ from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.times import local_time
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.formats.lists.known_list import NO_CAR, KnownList
-from parkingd.formats.lists.known_rows import PlateRow
+from parkingd.formats.lists.known_list import KnownList
+from parkingd.formats.lists.known_rows import NO_CAR
+from parkingd.formats.lists.known_terms import PlateRow
 
 
 def understood(known: KnownList) -> Document:

@@ -19,10 +19,10 @@ _YEAR_9999_MS: Final = 253_370_764_800_000 - DAY_MS
 _SHOWN_MAX: Final = 5
 
 
-def improbable_hours(texts: Iterable[str]) -> list[str]:
+def improbable_hours(texts: Iterable[str]) -> list[Coded]:
     """A warning for each typed range that passes midnight, but was probably written for a 12-hour
     clock. The texts must be valid hours. Canonical text never causes a warning."""
-    warnings: list[str] = []
+    warnings = []
     for typed in dict.fromkeys(it for text in texts for it in typed_items(text)):
         ((start, end),) = minute_ranges(typed)
         if start < _ONE_PM_MINUTES and end > DAY_MINUTES and _SHORT_END.search(typed):

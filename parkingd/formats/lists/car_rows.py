@@ -13,7 +13,8 @@ from typing import Any, Final
 
 from parkingd.formats.lists.choices import CARS, IGNORE, Choices
 from parkingd.formats.lists.import_rows import LeftRow, Row
-from parkingd.formats.lists.list_file import ListFile, in_sheet
+from parkingd.formats.lists.list_file import ListFile
+from parkingd.formats.lists.marks import about_mark, word_for
 from parkingd.formats.lists.moments import (
     MINUTE_MS,
     DateOrders,
@@ -30,7 +31,6 @@ from parkingd.formats.lists.questions import (
     Questions,
     Unclear,
     about_dates,
-    about_mark,
     about_surplus,
     about_word,
 )
@@ -131,9 +131,7 @@ class RowReader:
                     raise Unclear(*about_surplus(self._table, more))
                 rows.append(self._read(number, cells, *meant))
             except ValueError as error:
-                rows.append(
-                    in_sheet(questions.failed_row(number, cells[0], error), self._table.sheet)
-                )
+                rows.append(questions.failed_row(self._table, number, cells[0], error))
         return rows
 
     def _entries(
@@ -211,9 +209,9 @@ class RowReader:
         """What the cells of the columns with words say, and the marks of their row."""
         said, questions = set(), []
         for text in (*marks, *self._titles):
-            meaning = self._choices.meaning(text) or self._choices.meaning(limit_in(text) or text)
+            meaning = self._choices.meaning(word_for(text, self._table, self._choices))
             said.add(meaning)
-            questions += [] if meaning else [about_mark(text, CARS, is_title=False)]
+            questions += [] if meaning else [about_mark(text, self._table, self._choices, CARS)]
         known: dict[str, tuple[Column, str]] = {}
         for column, cell in zip(self._worded, cells, strict=False):
             # A gate may be called Entrance, and its cars may leave.

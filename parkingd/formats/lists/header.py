@@ -30,6 +30,7 @@ class HeaderFinder:
     """Finds the headers of one kind of list."""
 
     def __init__(self, dialect: Dialect, choices: Choices) -> None:
+        self.choices, self.flags = choices, dialect.flags
         self.name_of = lru_cache(1_024)(dialect.name_of)
         self._chosen = {folded(it): field for field, it in choices.columns if not it.isdecimal()}
 

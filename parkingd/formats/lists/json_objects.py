@@ -5,6 +5,7 @@ The keys of all objects are the columns. A key in a nested object is a column su
 """
 
 import json
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from itertools import batched, chain, count
@@ -12,14 +13,15 @@ from operator import itemgetter
 from typing import Any, Final
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.records import BLOCK_ROWS, BadRow, Block, Line, Sheet
-from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, TextSource, is_too_long
+from parkingd.formats.lists.records import BLOCK_ROWS, BadRow, Block, Line, Sheet, require_width
+from parkingd.formats.lists.text_source import LINE_LENGTH_MAX, UNDECODED, TextSource, is_too_long
 
 ARRAY_LENGTH_MAX: Final = 64 * 1024 * 1024
 """The maximum length of a file with a JSON array, which has to be read into memory as a whole."""
 DEPTH_MAX: Final = 3
-KEYS_MAX: Final = 1_000
 
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
+"""JSON can name half a surrogate pair, which no encoding can carry."""
 _COMMENTS: Final = ("//", "#", "```")
 
 type _Objects = Callable[[], Iterable[Sequence[Any]]]
@@ -105,8 +107,7 @@ def _sheet(objects: _Objects, title: str) -> Sheet:
     for batch in objects():
         for found in batch[:1] if _are_alike(batch) else batch:
             keys |= _flat(found) if isinstance(found, dict) else {}
-        if len(keys) > KEYS_MAX:
-            raise UsageError(f"the objects have more than {KEYS_MAX:,} keys", "give a list of cars")
+        require_width(len(keys))
 
     def lines() -> Iterator[Line | Block | BadRow]:
         for first, batch in zip(count(1, BLOCK_ROWS), objects()):
@@ -123,7 +124,7 @@ def _sheet(objects: _Objects, title: str) -> Sheet:
                     reason = found if isinstance(found, ValueError) else "not a JSON object"
                     yield BadRow(number, str(reason))
 
-    return Sheet(lines, title, tuple(keys))
+    return Sheet(lines, _cells([title])[0], tuple(_cells(list(keys))))
 
 
 def _are_alike(batch: Sequence[Any]) -> bool:
@@ -136,7 +137,8 @@ def _are_alike(batch: Sequence[Any]) -> bool:
 
 def _cells(values: Sequence[object]) -> list[str]:
     is_plain = set(map(type, values)) <= {str, int}
-    return list(map(str.strip, map(str, values)) if is_plain else map(_cell, values))
+    cells = list(map(str.strip, map(str, values)) if is_plain else map(_cell, values))
+    return cells if "".join(cells).isascii() else [_SURROGATE.sub(UNDECODED, it) for it in cells]
 
 
 def _flat(found: dict[str, object], path: str = "", depth: int = DEPTH_MAX) -> dict[str, object]:

@@ -31,12 +31,21 @@ def is_export(table: Table) -> bool:
     return {it.name for it in table.columns} >= set(LIST_COLUMNS)
 
 
-def settle_columns(table: Table, choices: Choices, *, is_weekly: bool) -> None:
-    """Complete the fields. ``is_weekly``: a flag gives days or hours."""
+def settle_columns(
+    table: Table, choices: Choices, *, is_weekly: bool, replaced: str | None
+) -> None:
+    """Complete the fields. ``is_weekly``: a flag gives days or hours. ``replaced``: the group
+    of ``--replace``."""
     detected = [it for it in table.columns if not it.is_chosen]
     has_plates = bool(table.having("plate"))
     for column in detected:
-        if legend_of(column.name):
+        # Otherwise the rows of a column List with whitelist would all be outside that group.
+        is_list = (
+            replaced
+            and column.field == "group"
+            and set(map(plain, column.filled)) <= VERDICTS - {plain(replaced)}
+        )
+        if legend_of(column.name) or (is_list and column.filled):
             column.field = "access"
         elif column.has_states:
             column.field = HARMLESS
@@ -53,10 +62,11 @@ def settle_columns(table: Table, choices: Choices, *, is_weekly: bool) -> None:
         dates = [it for it in table.having(field) if not all(map(is_clock, it.filled))]
         for column in sorted(dates, key=lambda it: not it.is_chosen)[1:]:
             column.field = field if column.is_chosen else None
-    if [(it.name, it.field) for it in table.columns] == [("", None)]:
+    filled = [it for it in table.columns if it.filled]
+    if not table.named_width and [it.field for it in filled] == [None]:
         # A title such as Card code may be the name of this column.
-        may_have_name = any(table.titles[2:]) and all(map(_TAG.fullmatch, table.columns[0].filled))
-        table.columns[0].field = None if may_have_name else "plate"
+        may_have_name = any(table.titles[2:]) and all(map(_TAG.fullmatch, filled[0].filled))
+        filled[0].field = None if may_have_name else "plate"
 
 
 def guess_holder(table: Table) -> None:
@@ -76,7 +86,9 @@ def column_questions(table: Table, *, is_denied: bool, is_repeated: bool) -> Ite
         labels = {it.subject for it in question.answers}
         proposed = labels if len(labels) == 1 else proposed
     for column in table.having(None):
-        if (column.filled or (is_repeated and column.name)) and column.label not in proposed:
+        if (
+            column.filled or (is_repeated and (column.name or not table.named_width))
+        ) and column.label not in proposed:
             yield about_column(table, column, KNOWN_PLATES)
     reasons = [it for it in table.having("reason", "note") if plain(it.name) in NAMES["reason"]]
     groups = (it for column in table.having("group", "kind") for it in column.values)

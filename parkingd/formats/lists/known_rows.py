@@ -1,246 +1,191 @@
-"""Reads the cars and the terms in one row of a list of known plates.
+"""Decides the fate of each row of a list of known plates: a ticket, a block, nothing, or a failure.
 
-An expiry date without a time of day means the end of that day.
+`known_access` says what each cell means, and `known_terms` reads the plates and the dates.
 """
 
-import re
-from collections.abc import Collection
-from typing import Final, NamedTuple
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
+from typing import Final
 
-from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
-from parkingd.core.events.improbable_terms import (
-    improbable_ends,
-    improbable_hours,
-    is_improbable_end,
-)
-from parkingd.core.events.terms import (
-    HOLDER_LENGTH_MAX,
-    NO_TERMS,
-    PERMIT_LENGTH_MAX,
-    Terms,
-    parse_days,
-    parse_hours,
-)
-from parkingd.core.lot.groups import GROUP_LENGTH_MAX
-from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
-from parkingd.core.remarks import Coded
-from parkingd.formats.documents.spreadsheet import unescape_formula
-from parkingd.formats.lists.choices import JOINED, NO_CHOICES, Choices
-from parkingd.formats.lists.known_cells import (
-    has_more_than_a_plate,
-    not_one_plate,
-    plates_in,
-    stands_for_no_plate,
-    tags_in,
+from parkingd.core.remarks import Coded, reworded
+from parkingd.formats.lists.choices import IGNORE, KNOWN_PLATES, folded
+from parkingd.formats.lists.known_access import (
+    ALLOW,
+    DENY,
+    STATUS_FIELDS,
+    Verdict,
+    question_about,
+    verdicts_of,
 )
 from parkingd.formats.lists.known_columns import is_export
-from parkingd.formats.lists.moments import (
-    DateOrders,
-    end_ms,
-    is_clock,
-    is_placeholder,
-    joined,
-    needs_order,
-    wall_ms,
-)
-from parkingd.formats.lists.plate_cells import (
-    BadPlate,
-    error_reason,
-    is_error,
-    is_intact,
-    read_plate,
-    tidy,
-)
-from parkingd.formats.lists.questions import Unclear, about_dates
-from parkingd.formats.lists.records import Line
+from parkingd.formats.lists.known_terms import PlateRow, ReadOptions, TermsReader
+from parkingd.formats.lists.list_file import ListFile
+from parkingd.formats.lists.marks import about_mark, word_for
+from parkingd.formats.lists.moments import DateOrders
+from parkingd.formats.lists.plate_cells import error_reason, is_error
+from parkingd.formats.lists.questions import Questions, Unclear, about_surplus
+from parkingd.formats.lists.records import BadRow, Line, SkippedRow
 from parkingd.formats.lists.table import Column, Table
-from parkingd.formats.lists.words import WORDS, is_empty, plain
-from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
+from parkingd.formats.lists.words import is_empty, limit_in, plain
 
-_LENGTHS_MAX: Final = {
-    "group": GROUP_LENGTH_MAX,
-    "reason": TEXT_LENGTH_MAX,
-    "permit": PERMIT_LENGTH_MAX,
-    "holder": HOLDER_LENGTH_MAX,
-}
-_FIELDS: Final = ("from", "until", "days", "hours", "zone", *_LENGTHS_MAX)
-_PERIOD: Final = re.compile(r" (?:-|\N{EN DASH}|to|bis) |(?<=\d{8})-|(?<=[./]\d{4})-(?=\d+[./])")
-"""Matches what stands between the two dates of a period."""
+NO_CAR: Final = Coded("the row has no car", "no_car")
+ONLY_A_CAR: Final = "only-a-car"
+"""The mark of a row that has only a car, below a fuller row with a block or an expiry. A
+spreadsheet writes merged cells to a text file in that way."""
 
+_DATED_BLOCK: Final = ("access", "deny")
+"""The column and the cell with which the manual writes a block that has dates."""
 
-class PlateRow(NamedTuple):
-    """A plate of the file. A missing field is None."""
-
-    line: int
-    plate: str
-    is_denied: bool | None
-    until_ms: int | None
-    group: str | None
-    reason: str | None
-    terms: Terms = NO_TERMS
-    is_by_word: bool = False
-    """Whether only ``--word`` or ``--column blocked=`` allows or denies the plate."""
-    blocked_by: str = ""
-    """The one of `KnownList.access_columns` that blocks the plate; empty if no cell does."""
-    is_timeless: bool = False
-    """Whether the row's dates, days and hours are those of a ticket, and do not limit its block."""
-    omitted: tuple[str, ...] = ()
-    """The fields of `Ticket` that have neither a cell nor a flag."""
-
-    @property
-    def ticket(self) -> Ticket:
-        """The entry that the row describes."""
-        group, reason = self.group or "", self.reason or ""
-        if self.is_timeless:
-            return Ticket(
-                True, None, group, reason, permit=self.terms.permit, holder=self.terms.holder
-            )
-        return Ticket(bool(self.is_denied), self.until_ms, group, reason, *self.terms)
+type FileRow = PlateRow | BadRow | SkippedRow
+type _Said = dict[Column, Verdict]
+"""The cells of one row that are not `SILENT`."""
 
 
-class ReadOptions(NamedTuple):
-    """The part of the command line that affects how a file is read."""
+class TableRows:
+    """The rows of one table, and what the file as a whole must know about them."""
 
-    name: str = "-"
-    encoding: str | None = None
-    dates: str | None = None
-    choices: Choices = NO_CHOICES
-    is_denied: bool = False
-    """``--deny``: every plate is denied."""
-    defaults: PlateRow = PlateRow(0, "", None, None, None, None)
-    """The values for empty cells."""
-    flagged: frozenset[str] = frozenset()
-    """The fields whose value in ``defaults`` was given by a flag."""
-    guesses_holder: bool = False
-    """Whether to guess the holder's column. Only a caller that shows a preview should set this."""
-    replaces: bool = False
-    """``--replace``."""
-    groups: Collection[str] = ()
-    """The groups that the car park has."""
+    def __init__(
+        self, file: ListFile, table: Table, options: ReadOptions, dates: DateOrders, now_ms: int
+    ) -> None:
+        self._file, self._table, self._options = file, table, options
+        self.terms = TermsReader(table, options, dates, now_ms)
+        self.has_blocks = False
+        """Whether a cell blocks its car."""
+        self.ignored: list[PlateRow] = []
+        """The plate and the group of each car in the rows that ``--word`` ignores."""
+        self.failed: list[tuple[str, int]] = []
+        """The readable plates of the rows that fail, each with its line."""
+        self.overridden: list[str] = []
+        """The plates and lines that the file allows, although ``--deny`` is given."""
+        self.split_cells: list[str] = []
+        self.mark_words: set[str] = set()
+        """The words of ``--word`` that explain a mark, or would."""
 
+    def read(
+        self, lines: Sequence[Line], groups: Collection[str], questions: Questions
+    ) -> Iterator[FileRow]:
+        """The rows of these lines. For ``groups``, see `is_group`."""
+        table = self._table
+        texts = {*table.titles, *(it for line in lines for it in line.marks)}
+        choices = self._options.choices
+        verdicts = verdicts_of(table, choices, groups, texts, is_export=is_export(table))
+        blocking = [it for it, cells in verdicts.items() if DENY in _meanings(cells.values())]
+        self.has_blocks = bool(blocking)
+        # A title such as "Allowed and blocked cars" is no news if a column tells them apart.
+        is_told = any(it.field in STATUS_FIELDS for it in blocking)
+        titles = () if is_told else tuple(filter(limit_in, table.titles))
+        others = [it.place for it in table.columns if it not in self.terms.cars]
+        ends, is_below_limit = table.having("until"), False
+        for line in lines:
+            cells = line.cells
+            said = {
+                it: own[cells[it.place]] for it, own in verdicts.items() if cells[it.place] in own
+            }
+            marks = line.marks + (() if Verdict(ALLOW) in said.values() else titles)
+            if filled_count := sum(bool(cells[it]) for it in others):
+                has_limit = DENY in _meanings(said.values()) or any(cells[it.place] for it in ends)
+                is_below_limit = has_limit and filled_count > 1
+            elif is_below_limit and self._file.has_text_rows:
+                marks += (ONLY_A_CAR,)
+            words = {it: word_for(it, table, choices) for it in marks}
+            self.mark_words.update(map(folded, words.values()))
+            meanings = {it: choices.meaning(word) for it, word in words.items()}
+            yield from self._rows_of(line, said, meanings, questions)
 
-class RowReader:
-    """Reads the rows of one table."""
+    def _rows_of(
+        self, line: Line, said: _Said, marks: dict[str, str | None], questions: Questions
+    ) -> Iterator[FileRow]:
+        cars = [it for it in self.terms.cars if not is_empty(line.cells[it.place])]
+        if IGNORE in (*marks.values(), *_meanings(said.values())):
+            with suppress(ValueError):
+                group = self.terms.texts(line, said)["group"] or self._options.defaults.group
+                for column in cars:
+                    plates = self.terms.plates(line, column, said)
+                    self.ignored += (
+                        PlateRow(line.number, it, None, None, group, None) for it in plates
+                    )
+            yield SkippedRow(line.number, Coded("--word ignores it", "ignored_by_choice"))
+            return
+        if self.terms.cars and not (cars or any(line.cells[len(self._table.columns) :])):
+            yield SkippedRow(line.number, NO_CAR)
+            return
+        plates, errors = self._plates(line, cars, said)
+        named = ", ".join(plates or [line.cells[it.place] for it in cars])
+        try:
+            row = self._with_access(self._understood(line, said, marks), line, said, marks)
+        except ValueError as error:
+            reason = reworded(str(error), f"{named}: {error}", plate=named)
+            errors.append(error if isinstance(error, Unclear) else ValueError(reason))
+            self.failed += ((it, line.number) for it in plates)
+        else:
+            yield from (row._replace(plate=it) for it in plates)
+            if self._options.is_denied and _meanings(said.values()) & {ALLOW, DENY} == {ALLOW}:
+                self.overridden += (f"{it} (line {line.number})" for it in plates)
+        if errors:
+            yield questions.failed_row(self._table, line.number, named, *errors)
 
-    def __init__(self, table: Table, options: ReadOptions, dates: DateOrders, now_ms: int) -> None:
-        self._options, self._dates, self._now_ms = options, dates, now_ms
-        self._is_export = is_export(table)
-        self._columns = sorted(table.having(*_FIELDS), key=lambda it: it.turn)
-        self.cars = table.having("plate") + table.having("tag")
-        regions = table.having("region")
-        self._regions = dict(
-            zip(table.having("plate"), regions + regions[:1] * len(self.cars), strict=False)
-        )
-        self._omitted = self._omitted_fields(())
-        self.zero_dates: dict[str, None] = {}
-        """The placeholders that were read as no expiry."""
+    def _plates(
+        self, line: Line, cars: list[Column], said: _Said
+    ) -> tuple[list[str], list[ValueError]]:
+        """The plates in these columns, and the error of each cell that is unreadable."""
+        plates, errors = [], []
+        for column in cars:
+            try:
+                self._file.require_certain(line.cells[column.place])
+                plates += (found := self.terms.plates(line, column, said))
+                self.split_cells += [" + ".join(found)] if len(found) > 1 else []
+            except ValueError as error:
+                errors.append(error)
+        return list(dict.fromkeys(plates)), errors
 
-    def plates(self, line: Line, column: Column, unstored: Collection[Column]) -> list[str]:
-        """The plates or tags in one cell, each with its region. ``unstored``: the columns whose
-        cell is a status. Raises ValueError."""
-        cell, region = line.cells[column.place], ""
-        if column.field == "tag":
-            return tags_in(cell)
-        if (own := self._regions.get(column)) and own not in unstored:
-            region = self._intact(line.cells[own.place], "region")
-        plates = []
-        for text in plates_in(cell):
-            if isinstance(plate := read_plate(text, region), BadPlate):
-                raise ValueError(plate.reason)
-            if has_more_than_a_plate(text):
-                raise not_one_plate(text)
-            is_placeholder = not self._is_export and stands_for_no_plate(text)
-            if is_placeholder or normalise_plate(text) in UNREAD_WORDS:
-                raise ValueError(Coded(f"{text!r} is a placeholder, not a plate", "not_a_plate"))
-            plates.append(plate)
-        return plates
+    def _understood(self, line: Line, said: _Said, marks: dict[str, str | None]) -> PlateRow:
+        """The terms of the row. Raises ValueError, or Unclear with all of its questions."""
+        table, options = self._table, self._options
+        is_denied = options.is_denied or DENY in (*marks.values(), *_meanings(said.values()))
+        asked = list(about_surplus(table, line.cells[len(table.columns) :]))
+        for text, meaning in marks.items():
+            if meaning is None and not (is_denied and limit_in(text)):
+                asked.append(about_mark(text, table, options.choices, KNOWN_PLATES))
+        for column, verdict in said.items():
+            # A block needs no reason, but its region decides which car is blocked.
+            if verdict.meaning is None and (column.field == "region" or not is_denied):
+                if is_error(cell := line.cells[column.place]):
+                    raise ValueError(error_reason(cell))
+                asked.append(question_about(table, column, cell))
+        try:
+            row = self.terms.row(line, said)
+        except ValueError as error:
+            asked += error.questions if isinstance(error, Unclear) else ()
+            raise Unclear(*asked) if asked else error from None
+        if asked:
+            raise Unclear(*asked)
+        return row
 
-    def terms(self, line: Line, unstored: Collection[Column]) -> PlateRow:
-        """The row without its plate and its access. Raises ValueError."""
-        texts = self.texts(line, unstored)
-        start, end = texts["from"], texts["until"]
-        if not start and len(both := _PERIOD.split(end)) == 2:
-            start, end = both
-        from_ms, until_ms = self._limit(start, is_end=False), self._limit(end, is_end=True)
-        if from_ms is not None and until_ms is not None and until_ms <= from_ms:
-            text = f"it ends ({end}) before it begins ({start})"
-            raise ValueError(Coded(text, "ends_before_start"))
-        if until_ms and not self._is_export and is_improbable_end(until_ms, self._now_ms):
-            raise ValueError(*improbable_ends([end]))
-        days, hours = (_limiting(texts[it].strip("[]")) for it in ("days", "hours"))
-        flags = self._options.defaults
-        terms = Terms(
-            from_ms if start else flags.terms.from_ms,
-            parse_days(days) if texts["days"] else flags.terms.days,
-            parse_hours(hours) if texts["hours"] else flags.terms.hours,
-            texts["zone"] or flags.terms.zone,
-            texts["permit"] or flags.terms.permit,
-            texts["holder"] or flags.terms.holder,
-        )
-        if hours and (doubts := improbable_hours([hours])):
-            raise ValueError(doubts[0])
-        omitted = self._omitted_fields(line.lacks) if line.lacks else self._omitted
-        if start and "from_ms" in omitted:
-            omitted = tuple(it for it in omitted if it != "from_ms")
-        group, reason = texts["group"] or flags.group, texts["reason"] or flags.reason
-        until_ms = until_ms if end else flags.until_ms
-        return PlateRow(line.number, "", None, until_ms, group, reason, terms, omitted=omitted)
-
-    def texts(self, line: Line, unstored: Collection[Column]) -> dict[str, str]:
-        """The text of each field. Raises ValueError."""
-        texts = dict.fromkeys(_FIELDS, "")
-        for column in self._columns:
-            field, cell = column.field or "", line.cells[column.place]
-            if not cell or column in unstored:
-                continue
-            cell, earlier = self._intact(unescape_formula(cell), field), texts[field]
-            is_text = field in _LENGTHS_MAX and (self._is_export or field in JOINED)
-            if cell == earlier or (not is_text and is_empty(cell)):
-                continue
-            if earlier and field in JOINED:
-                cell = earlier + JOINED[field] + cell
-            elif earlier:
-                date, clock = sorted((earlier, cell), key=is_clock)
-                cell = _limiting(date) and (
-                    joined(date, clock) if is_clock(clock) else f"{date} {clock}"
-                )
-                cell = cell or date
-            if len(cell) > _LENGTHS_MAX.get(field, len(cell)):
-                raise ValueError(f"the {field} has more than {_LENGTHS_MAX[field]} characters")
-            texts[field] = cell
-        texts["holder"] = "".join(filter(str.isprintable, texts["holder"])).strip()
-        return texts
-
-    def _intact(self, cell: str, field: str) -> str:
-        """The tidy cell. Raises ValueError if its value is lost."""
-        if not (self._is_export or field in JOINED) and is_error(cell):
-            raise ValueError(error_reason(cell))
-        if not is_intact(cell):
-            raise ValueError(f"the {field} has an incomplete character: type its text again")
-        return tidy(cell)
-
-    def _omitted_fields(self, lacks: Collection[int]) -> tuple[str, ...]:
-        stated = {it.field for it in self._columns if it.place not in lacks}
-        stated |= {"is_denied", *self._options.flagged}
-        return tuple(it for it in KNOWN_FIELDS if it.removesuffix("_ms") not in stated)
-
-    def _limit(self, text: str, *, is_end: bool) -> int | None:
-        """The start or the end of an entry; None if it has none. Raises ValueError."""
-        if not _limiting(text):
-            return None
-        start_ms = wall_ms(text, self._dates.order)
-        if is_placeholder(start_ms) and (isinstance(start_ms, str) or start_ms < self._now_ms):
-            if is_end:
-                self.zero_dates[text] = None
-            return None
-        at_ms = end_ms(text, self._dates.order) if is_end else start_ms
-        if isinstance(at_ms, int):
-            return at_ms
-        if self._dates.order is None and needs_order(text):
-            raise Unclear(about_dates(self._dates.example(text)))
-        raise ValueError(Coded(f"the time {text!r} {at_ms}", "not_a_time", cell=text))
+    def _with_access(
+        self, row: PlateRow, line: Line, said: _Said, marks: dict[str, str | None]
+    ) -> PlateRow:
+        blocking = [it for it in said if said[it].meaning == DENY]
+        if (
+            self._options.is_denied
+            or DENY in marks.values()
+            or (blocking and is_export(self._table))
+        ):
+            return row._replace(is_denied=True)
+        if blocking:
+            cells = [(access_name(it), plain(line.cells[it.place])) for it in blocking]
+            source = next((it for it in cells if it != _DATED_BLOCK), _DATED_BLOCK)
+            row = row._replace(blocked_by=source[0], is_timeless=source != _DATED_BLOCK)
+            return row._replace(is_denied=True, is_by_word=Verdict(DENY) not in said.values())
+        if ALLOW in _meanings(said.values()):
+            return row._replace(is_denied=False, is_by_word=Verdict(ALLOW) not in said.values())
+        return row
 
 
-def _limiting(text: str) -> str:
-    """The text, or an empty one if it is a word such as ``never``."""
-    return "" if not text[-1:].isdecimal() and plain(text) in WORDS["no_limit"] else text
+def access_name(column: Column) -> str:
+    """The name under which a column owns its blocks. Case, spaces and its position do not matter,
+    unless it has no name."""
+    return plain(column.name) or str(column.place + 1)
+
+
+def _meanings(verdicts: Iterable[Verdict]) -> set[str | None]:
+    return {it.meaning for it in verdicts}

@@ -26,7 +26,6 @@ _POINT_ZERO: Final = re.compile(r"(\d{3,})\.0")
 _USUAL: Final = re.compile(r"(?!\d+-\d+-\d)[A-Za-z0-9ÄÖÜ]++(?:[ -][A-Za-z0-9ÄÖÜ]++)*+")
 """The form of nearly all plates, and of no date. A match is valid unless it is too long."""
 _ALL_USUAL: Final = re.compile(f"{_USUAL.pattern}(?:\n{_USUAL.pattern})*+")
-_BROKEN: Final = re.compile(f"[\ud800-\udfff{UNDECODED}]")
 _CONTROL: Final = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 """Control characters, as in ANSI colour codes, whose letters and digits would become part of the
 plate."""
@@ -71,7 +70,7 @@ def are_usual(cells: Sequence[str]) -> bool:
 
 def shown_cell(cell: str) -> str:
     """The beginning of a cell, for a message."""
-    return tidy(cell[:RAW_LENGTH_MAX]).encode(errors="replace").decode()
+    return tidy(cell[:RAW_LENGTH_MAX])
 
 
 def is_error(cell: str) -> bool:
@@ -116,7 +115,7 @@ def read_plate(cell: str, region: str = "") -> str | BadPlate:
     whole = f"{plate}{REGION_MARK}{region}" if has_region else plate
     if not plate:
         return BadPlate(Coded("the plate is missing", "plate_missing"))
-    if len(whole) > RAW_LENGTH_MAX or not is_intact(whole):
+    if len(whole) > RAW_LENGTH_MAX or UNDECODED in whole:
         return _no_plate(plate)
     if _CONTROL.search(plate):
         return BadPlate(f"{plate!r} contains control characters: type the plate again")
@@ -144,9 +143,3 @@ def _no_plate(text: str) -> BadPlate:
             f"{shown!r} is not a valid plate: a plate has 1 to 16 letters or digits", "not_a_plate"
         )
     )
-
-
-def is_intact(text: str) -> bool:
-    """Whether the text has only whole characters. JSON can name half a surrogate pair, and a byte
-    may be invalid in the file's encoding."""
-    return text.isascii() or not _BROKEN.search(text)

@@ -16,7 +16,7 @@ from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX, is_same_group
 from parkingd.core.time.zones import zone_name
 from parkingd.formats.lists.known_list import KnownList
-from parkingd.formats.lists.known_rows import PlateRow
+from parkingd.formats.lists.known_terms import PlateRow
 from parkingd.system.time_zones import stored_zone
 
 _HASH_BYTES: Final = 4

@@ -103,15 +103,15 @@ class Questions:
             self.row_counts[question] += 1
             lines += [line] if len(lines) < ITEMS_SHOWN_MAX else []
 
-    def failed_row(self, line: int, plate: str, *errors: ValueError) -> BadRow:
+    def failed_row(self, table: Table, line: int, plate: str, *errors: ValueError) -> BadRow:
         """The row with this plate and the first of these errors. All their questions are added."""
         for error in errors:
             for question in error.questions if isinstance(error, Unclear) else ():
                 self.add(question, line)
-        if not isinstance(errors[0], Unclear):
-            return BadRow(line, str(errors[0]))
-        plate = shown_cell(plate)
-        return BadRow(line, Coded(f"{plate}: {errors[0]}", "row_unclear", plate=plate))
+        reason, plate = str(errors[0]), shown_cell(plate)
+        if isinstance(errors[0], Unclear):
+            reason = Coded(f"{plate}: {reason}", "row_unclear", plate=plate)
+        return table.failure(line, reason)
 
     def forget_rows(self) -> None:
         """Keep only the questions about the whole file, before its rows are read again."""
@@ -128,7 +128,7 @@ class Questions:
         """The questions as `ListQuestion`."""
         return [
             it._asdict()
-            | {"advice": it.advice or _either(it.answers[-1:]), "values": list(it.values)}
+            | {"advice": it.advice or either(it.answers[-1:]), "values": list(it.values)}
             | {"answers": [one._asdict() | {"others": list(one.others)} for one in it.answers]}
             | {"lines": lines, "row_count": self.row_counts[it]}
             for it, lines in self.lines.items()
@@ -171,7 +171,7 @@ def about_cars(table: Table, flags: Vocabulary) -> Question:
     )
     where = f" of the sheet {table.sheet!r}" if table.sheet else ""
     answers += (Answer("word", table.sheet, IGNORE),) if table.sheet else ()
-    advice = _either(answers) if answers else f"add {column_flag('plate', 'COLUMN')}"
+    advice = either(answers) if answers else f"add {column_flag('plate', 'COLUMN')}"
     return Question("cars", f"no plate column{where} among: {tidy(names)[:300]}", advice, answers)
 
 
@@ -204,7 +204,7 @@ def about_word(column: Column, cell: str, meanings: Sequence[str], *fields: str)
     answers = [Answer("column", column.label, it) for it in fields if not column.is_chosen]
     words = [Answer("word", word, it) for it in (*meanings, IGNORE) if meanings]
     answers = words + answers if limit_in(word) else answers + words
-    advice = _either(answers)
+    advice = either(answers)
     if not column.is_chosen:
         advice += f"; if the column limits no car, give it the field {IGNORE}"
         answers.append(Answer("column", column.label, IGNORE))
@@ -224,21 +224,11 @@ def about_surplus(table: Table, cells: Sequence[str]) -> Iterator[Question]:
             yield Question("column", reason, advice, answers, str(number))
 
 
-def about_mark(text: str, flags: Vocabulary, *, is_title: bool) -> Question:
-    """The question about a title, a heading, a sheet, or the appearance of a row."""
-    word = limit_in(text) or text
-    answers = [Answer("word", word, it) for it in (*reversed(flags.meanings), IGNORE)]
-    if is_title and answers[0].meaning == "deny":
-        answers[0] = Answer("deny")
-    reason = f"{shown_cell(text)!r} applies to the row, and is not understood"
-    return Question("mark", reason, _either(answers), tuple(answers), None, (shown_cell(text),))
-
-
 def about_dates(example: str) -> Question:
     """The question about the order of day and month."""
     answers = tuple(Answer("dates", "", it) for it in DATE_ORDERS)
     reason = f"no date shows whether the day or the month comes first, as in {shown_cell(example)}"
-    return Question("dates", reason, _either(answers), answers, None, (shown_cell(example),))
+    return Question("dates", reason, either(answers), answers, None, (shown_cell(example),))
 
 
 def about_encoding(guess: str) -> Question:
@@ -277,7 +267,8 @@ def _may_limit(column: Column) -> bool:
     return is_status or has_car(sample) or any(map(_DATE_OR_TIME.search, sample))
 
 
-def _either(answers: Iterable[Answer]) -> str:
+def either(answers: Iterable[Answer]) -> str:
+    """The advice to give one of these answers."""
     return "add " + " or ".join(it.flags for it in answers)
 
 

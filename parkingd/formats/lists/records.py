@@ -8,7 +8,10 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import repeat, zip_longest
 from typing import Final, NamedTuple
 
+from parkingd.errors import UsageError
+
 BLOCK_ROWS: Final = 500
+COLUMNS_MAX: Final = 1_000
 ITEMS_SHOWN_MAX: Final = 10
 
 
@@ -70,6 +73,12 @@ class Sheet(NamedTuple):
     """What the file calls it."""
     keys: tuple[str, ...] | None = None
     """The names of the columns, if no line has them."""
+
+
+def require_width(count: int) -> None:
+    """Raises UsageError if a table with this many columns is too wide."""
+    if count > COLUMNS_MAX:
+        raise UsageError(f"the file has more than {COLUMNS_MAX:,} columns", "give only the list")
 
 
 def shortened(items: Sequence[object], count: int | None = None) -> str:

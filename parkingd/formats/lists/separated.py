@@ -63,7 +63,7 @@ def split_lines(texts: Iterator[str], separator: str) -> Iterator[Line | Block |
                 taken += 1
                 if '"' in ahead[taken - 1]:
                     cells = _fields([text, *islice(ahead, taken)], separator)
-            if cells is None:
+            if not cells:
                 yield BadRow(number, "broken quotes")
                 continue
             for _ in range(taken):
@@ -90,9 +90,9 @@ def _columns(texts: Sequence[str], separator: str) -> list[list[str]]:
 
 
 def _fields(texts: Sequence[str], separator: str) -> list[str] | None:
-    """The fields of one row; None for quotes that are not closed."""
+    """The fields of one row; None for a quote that is still open, and none for a misplaced one."""
     rows = csv.reader(texts, strict=True, delimiter=separator, skipinitialspace=True)
     try:
         return list(map(str.strip, next(rows)))
-    except csv.Error:
-        return None
+    except csv.Error as error:
+        return None if "end of data" in str(error) else []

@@ -6,11 +6,12 @@ from dataclasses import dataclass
 from dataclasses import field as default
 from typing import Final
 
-from parkingd.formats.lists.choices import IGNORE, Choices, Vocabulary, references
+from parkingd.core.remarks import reworded
+from parkingd.formats.lists.choices import IGNORE, Vocabulary, references
 from parkingd.formats.lists.column_names import CAR_FIELDS, HARMLESS, Name, is_harmless
 from parkingd.formats.lists.header import HeaderFinder
 from parkingd.formats.lists.plate_cells import tidy
-from parkingd.formats.lists.records import Block
+from parkingd.formats.lists.records import BadRow, Block, require_width
 from parkingd.formats.lists.words import is_empty, plain
 
 _SHARED: Final = ("access", "blocked", "allowed", "direction", "device", "kind", "note")
@@ -61,15 +62,9 @@ class Column:
 class Table:
     """The columns of the rows below one header."""
 
-    def __init__(
-        self,
-        names: Sequence[str],
-        width: int,
-        finder: HeaderFinder,
-        choices: Choices,
-        flags: Vocabulary,
-    ) -> None:
-        """``width``: the least number of columns. ``flags``: those of the command."""
+    def __init__(self, names: Sequence[str], width: int, finder: HeaderFinder) -> None:
+        """``width``: the least number of columns."""
+        choices, flags = finder.choices, finder.flags
         self.header = 0
         """The line of the header; 0 if there is none."""
         self.sheet = ""
@@ -81,6 +76,7 @@ class Table:
         """The number of cells in a row that is not cut off."""
         numbers = (int(it) for _, it in choices.columns if it.isdecimal() and len(it) < 4)
         width = max(width, self.named_width, *numbers)
+        require_width(width)
         names = [*map(tidy, names), *[""] * width][:width]
         chosen = choices.fields(names)
         meanings = [finder.name_of(it) if it else None for it in names]
@@ -100,6 +96,11 @@ class Table:
     def having(self, *fields: str | None) -> list[Column]:
         """The columns of these fields. None stands for the unknown columns."""
         return [it for it in self.columns if it.field in fields]
+
+    def failure(self, line: int, reason: str) -> BadRow:
+        """An invalid row of this table. Each sheet counts its rows from 1, so it is named."""
+        where = f" (sheet {self.sheet!r})" if self.sheet else ""
+        return BadRow(line, reworded(reason, reason + where))
 
     def count(self, block: Block, values_max: float) -> None:
         """Add these rows to the `Column.values`, until a column has this many different ones."""

@@ -478,8 +478,8 @@ class ListPreview:
     warnings: Warnings
     questions: tuple[ListQuestion, ...]
     """Those that refuse the file come first."""
-    is_refused: bool
-    """Whether nothing can be imported without an answer."""
+    question: ListQuestion | None
+    """The first of them, if nothing can be imported without an answer."""
     held_removals: int
     """How many unexpired tickets ``replace`` would remove, if that is too many. They are then not
     in ``items``. Give this number as ``max_removals`` to confirm."""

@@ -2,6 +2,8 @@ import pytest
 
 from tests.sim.lists.trial import USERS, play
 
+pytestmark = pytest.mark.slow
+
 SEEDS = range(40)
 
 

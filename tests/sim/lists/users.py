@@ -107,7 +107,7 @@ class OfficeUser(User):
             Question(it["reason"], [_flags_of(**one) for one in it["answers"]])
             for it in preview["questions"]
         )
-        if preview["is_refused"]:
+        if preview["question"]:
             return Ending("; ".join(it.text for it in questions), questions=questions)
         if not is_dry and (rows := list(preview["items"])):
             assert node.http("list_rows", rows=rows)["failed"] == []

@@ -4,7 +4,8 @@ and with the flags that its owner has added after a dry run.
 1. Whatever the command lacks, the tree never gives a wrong barrier with status 0.
 2. With the owner's flags, the tree gives the true list. On a later night, a row may fail because
    of something new in it. That is only reported, unless it costs another holder's row, or the
-   command has answered it. Removals wait exactly if the group would shrink too much.
+   command has answered it. Removals wait exactly if the group would shrink too much. Only
+   without --replace, an unknown column that was empty may refuse a later file.
 3. The release accepts the owner's flags, and reads no worse with them.
 4. Whether the tree refuses a file does not depend on the date.
 5. The tree admits no car that an attendant has blocked.
@@ -135,7 +136,8 @@ def _later_questions(keeper, flags, outcomes):
         if number == 0:
             yield Finding(f"the answers do not suffice: {cause}", number)
         elif status == _REFUSED:
-            yield Finding(f"a later file is refused: {cause}", number)
+            is_new_column = not keeper.layout.replaces and cause.startswith("the column _ is not")
+            yield Finding(f"a later file is refused: {cause}", number, not is_new_column)
         elif not questions:
             yield Finding(f"a later row fails without a question: {cause}", number)
         for it in questions if number and status != _REFUSED else ():

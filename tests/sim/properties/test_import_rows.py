@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 import pytest
 
-from parkingd.formats.lists import json_objects, list_file, separated, text_source
+from parkingd.formats.lists import json_objects, separated, sheet_tables, text_source
 from parkingd.formats.lists.car_list import CarList, ListOptions, Row
 from parkingd.formats.lists.car_rows import RowReader
 from parkingd.formats.lists.import_rows import (
@@ -65,7 +65,7 @@ def assert_read_alike(header, usual, odd):
     with (
         patch.object(separated, "_columns", return_value=[]),
         patch.object(json_objects, "_are_alike", return_value=False),
-        patch.object(list_file, "_are_cars", return_value=False),
+        patch.object(sheet_tables, "_are_cars", return_value=False),
         patch.object(RowReader, "_entries", return_value=None),
     ):
         assert by_block == read(text)

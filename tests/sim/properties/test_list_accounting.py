@@ -117,7 +117,9 @@ def imported(text, ignored=()):
 def test_unknown_columns_refuse_the_file_and_are_named_at_once(sheet, data):
     asked = data.draw(st.sets(st.sampled_from(sheet.unknown), min_size=1))
     status, said, preview, plates = imported(sheet.text, sorted(set(sheet.unknown) - asked))
-    assert (status, plates, preview["is_refused"], preview["items"]) == (2, set(), True, []), said
+    assert (status, plates, bool(preview["question"]), preview["items"]) == (2, set(), True, []), (
+        said
+    )
     assert {it.column for it in questions_in(said)} - {None} == asked, said
     assert {it["column"] for it in preview["questions"]} == asked
 

@@ -9,7 +9,7 @@ import pytest
 from parkingd.errors import UsageError
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
 from parkingd.formats.lists.known_list import KnownList
-from parkingd.formats.lists.known_rows import PlateRow, ReadOptions
+from parkingd.formats.lists.known_terms import PlateRow, ReadOptions
 
 
 def local_ms(text: str) -> int:

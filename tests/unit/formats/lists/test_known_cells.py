@@ -7,7 +7,7 @@ import pytest
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.lists.known_cells import PIECES_MAX, plates_in, tags_in
-from parkingd.formats.lists.known_rows import PlateRow
+from parkingd.formats.lists.known_terms import PlateRow
 from tests.support.workbooks import workbook
 from tests.unit.formats.lists.reading import known, refusal
 

@@ -12,9 +12,10 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import UsageError
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
 from parkingd.formats.lists.choices import KNOWN_PLATES, Choices
-from parkingd.formats.lists.known_list import FileRow, KnownList
-from parkingd.formats.lists.known_rows import PlateRow, ReadOptions
-from parkingd.formats.lists.records import BadRow
+from parkingd.formats.lists.known_list import KnownList
+from parkingd.formats.lists.known_rows import FileRow
+from parkingd.formats.lists.known_terms import PlateRow, ReadOptions
+from parkingd.formats.lists.records import COLUMNS_MAX, BadRow
 from parkingd.formats.lists.separated import QUOTED_LINES_MAX
 from tests.unit.formats.lists.reading import NOW_MS, asked, denials, known, local_ms, plates
 
@@ -216,7 +217,7 @@ def test_a_row_that_cannot_be_read_is_refused_alone(row: str, reason: str) -> No
     good, bad = rows(text, "group=group")
     assert good == PlateRow(2, "A0", False, None, "season", None)
     assert isinstance(bad, BadRow)
-    assert bad.reason.startswith(reason)
+    assert bad.reason.removeprefix("A1: ").startswith(reason)
 
 
 def test_name_and_note_are_other_words_for_holder_and_reason() -> None:
@@ -264,7 +265,7 @@ def test_an_expiry_date_lasts_to_the_end_of_the_day_and_a_time_is_exact() -> Non
 
 def test_a_reason_that_is_too_long_is_not_blamed_on_the_group() -> None:
     found = rows(f"plate,group,note\nA1,season,{'x' * 201}\n")
-    assert found == [BadRow(2, "the reason has more than 200 characters")]
+    assert found == [BadRow(2, "A1: the reason has more than 200 characters")]
 
 
 def test_an_array_in_a_json_object_is_read() -> None:
@@ -388,3 +389,21 @@ def test_a_header_with_a_line_break_is_not_its_own_title() -> None:
 def test_half_a_surrogate_pair_fails_only_its_row(key: str) -> None:
     objects = [{"plate": "A1"}, {"plate": "A2", key: "A2\ud800"}]
     assert [type(it) for it in rows(json.dumps(objects))] == [PlateRow, BadRow]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Plate," + ",".join(map("c{}".format, range(COLUMNS_MAX))) + "\nA1\n",
+        "\n".join(json.dumps({"plate": "A1", f"c{it}": 1}) for it in range(COLUMNS_MAX)),
+    ],
+    ids=["text", "JSON"],
+)
+def test_a_file_with_too_many_columns_is_refused(text: str) -> None:
+    assert "more than 1,000 columns" in asked(text)
+
+
+def test_half_a_surrogate_pair_reaches_no_question() -> None:
+    said = asked('{"plate": "A1", "x\\ud800": 1, "status": "y\\ud800"}')
+    assert "'x\ufffd'" in said
+    assert "'y\ufffd'" in said.encode().decode()

@@ -42,6 +42,8 @@ def test_an_empty_unknown_column_refuses_only_a_job_that_replaces():
     text = "Plate,Xyz,\nA1,,\nA2,N/A,"
     assert denials(text) == [None, None]
     assert "--column blocked=Xyz" in refusal(text, replaces=True)
+    assert denials("AB123,\nCD456,\n") == [None, None]
+    assert "--column blocked=2" in refusal("AB123,\nCD456,\n", replaces=True)
 
 
 def test_one_refusal_has_every_question_in_a_line_of_its_own():

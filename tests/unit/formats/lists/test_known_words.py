@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.formats.lists.known_rows import PlateRow
+from parkingd.formats.lists.known_terms import PlateRow
 from parkingd.formats.lists.questions import WORDS_ASKED_MAX
 from parkingd.formats.lists.records import BadRow
 from tests.support.workbooks import workbook
@@ -104,6 +104,12 @@ def test_a_word_that_a_flag_allows_is_neither_a_permit_nor_a_region(name, cell):
     assert (row.plate, row.terms.permit) == ("A1", "")
 
 
+def test_a_list_that_replaces_a_group_is_not_a_group_itself():
+    flags = {"defaults": PlateRow(0, "", None, None, "staff", None), "replaces": True}
+    rows = plates("Plate,List\nA1,whitelist\nA2,blacklist", **flags)
+    assert [(it.group, it.is_denied) for it in rows] == [("staff", False), ("staff", True)]
+
+
 def test_a_chosen_note_takes_any_text_but_can_still_block():
     assert denials("Plate,Xyz\nA1,blocked\nA2,stolen in 2020", "reason=Xyz") == [True, None]
 
@@ -118,7 +124,7 @@ def test_a_chosen_holder_blocks_only_by_a_flag():
     "text",
     [
         "Plate,Name,Status\nA1,Ann,blocked\nA2,blocked,ok",
-        "Plate,Status\nA1,blocked\nNot blocked\nA2,ok",
+        "Plate,Status\nA1,blocked\nBlocked cars\nA2,ok",
     ],
 )
 def test_a_word_does_not_unblock_where_it_was_clear(text):
@@ -203,6 +209,23 @@ def test_a_further_sheet_is_read_when_its_name_is_explained():
     assert "(sheet 'S3')" in file.rows[0].reason
     assert sorted(fates(data.getvalue(), words=("S3=deny",))) == list("BBTT")
     assert fates(data.getvalue(), words=("S3=ignore",)) == "TT"
+
+
+def test_a_flag_for_cells_does_not_block_every_row_through_a_title():
+    text, name = "Plate,Status\nA1,active", "active and suspended.csv"
+    assert f'--word "{name}"=allow' in refusal(text, words=("suspended=deny",), name=name)
+    assert denials(text, words=("suspended=deny", f"{name}=allow"), name=name) == [None]
+    assert denials("Plate\nA1", words=("suspended=deny",), name="suspended.csv") == [True]
+
+
+def test_opposite_headings_have_answers_of_their_own():
+    text = "Plate\nA1\nNot blocked\nA2\nBlocked cars\nA3"
+    assert fates(text, words=("blocked=deny",)) == "T?B"
+    assert fates(text, words=("blocked=deny", "Not blocked=allow")) == "TTB"
+
+
+def test_a_note_that_blocks_one_car_does_not_answer_for_the_title():
+    assert fates("Plate,Notes\nA1,stolen\nA2,drove off\n", name="blacklist.csv") == "B?"
 
 
 def test_a_taught_word_does_not_answer_for_the_title():

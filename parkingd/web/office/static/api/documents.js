@@ -132,7 +132,8 @@
  *   row_count: number}} Question
  * @typedef {{column: string, name: string, meaning: string | null, example: string,
  *   has_statuses: boolean}} ListColumn
- * @typedef {List<ListRow> & {header: ListColumn[], questions: Question[], is_refused: boolean,
+ * @typedef {List<ListRow> & {header: ListColumn[], questions: Question[],
+ *   question: Question | null,
  *   plates: number, without_car: number, held_removals: number, last_removals: number,
  *   changes: ({plate: string, change: string, takes_away: boolean}
  *     & Record<"before" | "after", ListedPlate["later"]>)[], unchanged: number,

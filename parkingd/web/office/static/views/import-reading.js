@@ -75,7 +75,7 @@ export class Reading {
   }
 
   get maySkip() {
-    return this.found?.is_refused === false;
+    return this.found?.question === null;
   }
 
   /** Whether there is something to import, and nothing to ask. */
