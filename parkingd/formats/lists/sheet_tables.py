@@ -193,7 +193,7 @@ class SheetTables:
 
 
 def _fitted(line: Line, width: int) -> Line | Block:
-    """The line with this many cells. One with more values is a block, so that it widens no other."""
+    """The line with this many cells. A longer line is its own block, and widens no other."""
     if any(line.cells[width:]):
         return Block.of([line])
     return line._replace(cells=(line.cells + [""] * width)[:width])

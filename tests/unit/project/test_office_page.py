@@ -10,7 +10,7 @@ from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.formats.lists.choices import CODE_PAGES, DATE_ORDERS, IGNORE, KNOWN_PLATES
-from parkingd.formats.lists.known_list import ONLY_A_CAR
+from parkingd.formats.lists.known_rows import ONLY_A_CAR
 from parkingd.formats.lists.sheets.rows import HIDDEN, STRUCK
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind

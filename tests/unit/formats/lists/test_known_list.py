@@ -404,6 +404,6 @@ def test_a_file_with_too_many_columns_is_refused(text: str) -> None:
 
 
 def test_half_a_surrogate_pair_reaches_no_question() -> None:
-    said = asked('{"plate": "A1", "x\\ud800": 1, "status": "y\\ud800"}')
+    said = asked('{"plate": "A1", "x\\ud800": 1, "status": "q\\ud800"}')
     assert "'x\ufffd'" in said
-    assert "'y\ufffd'" in said.encode().decode()
+    assert "'q\ufffd'" in said.encode().decode()
