@@ -124,6 +124,8 @@ def _known_meanings(column: Column, groups: Collection[str]) -> dict[str, str | 
 
 
 def _status(column: Column, cell: str) -> str | None:
+    if "?" in cell:
+        return None
     word, blocks = plain(cell), column.field == "blocked"
     if word in YES_AND_NO and (word.isalpha() or column.field != "access"):
         if (word in WORDS["yes"]) == blocks:

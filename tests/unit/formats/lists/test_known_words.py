@@ -21,6 +21,8 @@ def fates(data, *columns, **options):
     [
         ("Status", "active", "resting"),
         ("Status", "paid", ""),
+        ("Status", "paid", "paid?"),
+        ("Blocked", "no", "no (?)"),
         ("Access", "x", ""),
         ("Access", "yes", "None"),
         ("Active", "1", "N/A"),
