@@ -57,15 +57,14 @@ def test_a_long_list_is_renewed_in_the_zone_of_the_car_park(
 
 
 @pytest.mark.slow
-def test_a_long_table_of_columns_is_not_cut_in_a_refusal_or_an_import(
-    cluster: Cluster, tmp_path: Path
-) -> None:
+def test_a_refusal_has_every_question_in_full(cluster: Cluster, tmp_path: Path) -> None:
     gary, file = cluster.start("gary"), tmp_path / "report.csv"
     names = [f"Answer to question {it} of the form {'that guests fill in ' * 5}" for it in "ABCD"]
     file.write_text(f"Auto,{','.join(names)}\n7ABC123,yes,no,yes,no\n")
-    for flags, status in (((), 2), (("--column", "plate=Auto"), 0)):
-        answer = ctl_plain(
-            "list", "import", str(file), *flags, "--control", f"ipc://{gary.control}"
-        )
-        shown = [it for it in names if f"{it.strip()}, not used: " in answer.err]
-        assert (answer.status, shown, " ... " in answer.err) == (status, names, False)
+    importing = ("list", "import", str(file), "--control", f"ipc://{gary.control}")
+    answer = ctl_plain(*importing)
+    shown = [it for it in names if f'--column access="{it.strip()}"' in answer.err]
+    assert (answer.status, shown, " ... " in answer.err) == (2, names, False)
+    assert "--column plate=Auto" in answer.err
+    ignored = [f"--column=ignore={it}" for it in names]
+    assert ctl_plain(*importing, "--column=plate=Auto", *ignored).status == 0

@@ -14,7 +14,6 @@ def test_the_nightly_import_keeps_to_its_own_blocks(
     cluster: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     text, command = blocks_under(ROOT / "docs/office/tickets.md", "A nightly import")
-    _, command = command.split("&&\n")
     text, (_, *arguments) = text.replace("2027", "2090"), words(command.replace("\\\n", ""))
     monkeypatch.chdir(tmp_path)
     gary = cluster.start("gary")
