@@ -117,7 +117,7 @@ def test_the_preview_of_a_file_changes_nothing_and_gives_rows_to_import(gary: Da
     assert entry["until"] == found["items"][0]["until"]
     unclear = {"file": b64encode(b"plate,access\nZQX 33,perhaps\n").decode()}
     (question,) = checked(api, "list_preview", unclear)["questions"]
-    deny = {"option": "word", "subject": "perhaps", "meaning": "deny", "others": []}
+    deny = {"option": "word", "column": None, "word": "perhaps", "meaning": "deny", "others": []}
     assert deny in question["answers"]
     (row,) = checked(api, "list_preview", unclear | {"words": "perhaps=deny"})["items"]
     assert row["access"] == "deny"

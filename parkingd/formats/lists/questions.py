@@ -61,6 +61,16 @@ class Answer(NamedTuple):
             return word_flag(self.subject, self.meaning)
         return f"--{self.option} {self.meaning}".strip()
 
+    def document(self) -> Document:
+        """The answer as `ListAnswer`."""
+        subjects = {it: self.subject if it == self.option else None for it in ("column", "word")}
+        return {
+            "option": self.option,
+            **subjects,
+            "meaning": self.meaning,
+            "others": [*self.others],
+        }
+
 
 class Question(NamedTuple):
     """Something that the user must settle."""
@@ -129,7 +139,7 @@ class Questions:
         return [
             it._asdict()
             | {"advice": it.advice or either(it.answers[-1:]), "values": list(it.values)}
-            | {"answers": [one._asdict() | {"others": list(one.others)} for one in it.answers]}
+            | {"answers": [one.document() for one in it.answers]}
             | {"lines": lines, "row_count": self.row_counts[it]}
             for it, lines in self.lines.items()
         ]

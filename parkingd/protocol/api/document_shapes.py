@@ -418,8 +418,8 @@ class ListAnswer:
     option: str
     """``column`` or ``word`` for a line of `columns` or `words`; otherwise the argument itself:
     ``dates``, ``encoding`` or ``deny``."""
-    subject: str
-    """The column or the word."""
+    column: str | None
+    word: str | None
     meaning: str
     """The field of the column, the meaning of the word, or the value of the argument."""
     others: tuple[str, ...]

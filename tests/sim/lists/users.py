@@ -132,7 +132,7 @@ class OfficeUser(User):
         )
 
 
-def _flags_of(option, subject, meaning, others):
+def _flags_of(option, column, word, meaning, others):
     if option == "column":
-        return [Flag(option, f"{meaning}={it}") for it in (*others, subject)]
-    return [Flag(option, f"{subject}={meaning}" if option == "word" else meaning)]
+        return [Flag(option, f"{meaning}={it}") for it in (*others, column)]
+    return [Flag(option, f"{word}={meaning}" if option == "word" else meaning)]

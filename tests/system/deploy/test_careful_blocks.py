@@ -129,23 +129,17 @@ def test_an_export_of_the_devices_keeps_a_hand_written_file(shared: Clone) -> No
     assert_private(shared, "devices.toml")
 
 
-def test_the_nightly_import_saves_the_tickets_that_a_cut_file_removes(shared: Clone) -> None:
+def test_the_nightly_import_removes_nothing_if_its_file_is_spoilt(shared: Clone) -> None:
     paid = ACCOUNTS.replace("2027", "2090").replace("overdue", "paid")
+    paid += "".join(f"TNT{it}00,Example Ltd,2090-12-31,paid\n" for it in range(6))
     shared.type(f"cat > accounts.csv\n{NIGHTLY * 2}", stdin=paid)
     listed = partial(shared.type, "sudo parkingd-ctl list export")
     before = listed()
-    shared.type("rm tickets-*; mv accounts.csv whole.csv")
+    shared.type("mv accounts.csv whole.csv")
     shared.fail(NIGHTLY)
-    shared.fail(f"touch accounts.csv\n{NIGHTLY}")
-    shared.type("rm tickets-*; sed 's/,2090.*//; $d' whole.csv > accounts.csv")
-    shared.fail(f"mktemp() {{ false; }}\n{NIGHTLY}")
-    assert listed() == before
-
-    shared.type(NIGHTLY * 2)
-    assert "STU901" not in listed()
-    assert_private(shared, "tickets-*")
-    shared.type('sudo parkingd-ctl list import "$(ls -tr tickets-* | head -n 1)"')
-    assert listed() == before
+    for cut in ("--bytes 0", "--lines 1", "--lines 3", "--bytes -10"):
+        shared.fail(f"head {cut} whole.csv > accounts.csv\n{NIGHTLY}")
+        assert listed() == before, cut
 
 
 def test_a_restore_without_the_service_keeps_the_present_database(shared: Clone) -> None:

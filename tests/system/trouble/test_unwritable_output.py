@@ -67,9 +67,9 @@ def test_an_import_finishes_whatever_happens_to_its_output(shell: Shell) -> None
         ">/dev/full 2>&1": 1,
     }
     for number, (redirection, status) in enumerate(statuses.items(), start=1):
-        rows = "".join(f"K{number}T{row},1\n" for row in range(30))
-        (shell.folder / "cars.csv").write_text(f"plate,gate\n{rows}")
-        assert shell.run(f"import cars.csv {redirection}")[0] == status, redirection
+        rows = "".join(f"K{number}T{row}\n" for row in range(30))
+        (shell.folder / "cars.csv").write_text(f"plate\n{rows}")
+        assert shell.run(f"import cars.csv --gate 1 {redirection}")[0] == status, redirection
         assert shell.run(f"list import cars.csv {redirection}")[0] == status, redirection
         assert len(shell.daemon.plates()) == 30 * number
         assert len(shell.daemon.read("list")["items"]) == 30 * number
@@ -123,9 +123,9 @@ def test_the_demo_ends_when_it_cannot_be_written(shell: Shell) -> None:
 
 
 def test_a_paged_listing_stops_early_when_it_cannot_be_written(shell: Shell) -> None:
-    rows = "".join(f"KT{row},1\n" for row in range(6_000))
-    (shell.folder / "cars.csv").write_text(f"plate,gate\n{rows}")
-    assert shell.run("import cars.csv")[0] == shell.run("list import cars.csv")[0] == 0
+    rows = "".join(f"KT{row}\n" for row in range(6_000))
+    (shell.folder / "cars.csv").write_text(f"plate\n{rows}")
+    assert shell.run("import cars.csv --gate 1")[0] == shell.run("list import cars.csv")[0] == 0
     for line in ("export", "list export", "log", "log --shared"):
         all_pages = shell.run(line, TRACES_PAGES)[1].count("page\n")
         for redirection, expected in ((">&3", 0), (">/dev/full", 1)):

@@ -26,9 +26,19 @@ EXAMPLES: Final = {"replay_day.py": "LaneComputers"}
 PATHS: Final = {".remarks[].values.version": "way_back_closed"}
 """Each key that no response has, and the words that the changelog has for it."""
 
-FIELDS: Final = ("parts", "removals", "early_removals")
+FIELDS: Final = (
+    *("parts", "removals", "early_removals"),
+    *("table", "doubts", "offered", "car_columns", "example"),
+)
 """The fields of known plates and of `list_preview` that are gone."""
-SCHEMAS: Final = ("/components/schemas/PreviewedRemoval", "/block_source/enum")
+SCHEMAS: Final = (
+    *("/schemas/PreviewedRemoval", "/block_source/enum"),
+    *("/schemas/ListTable", "/schemas/ListTableColumn", "/schemas/ListTableValue"),
+    *("/properties/table", "/properties/offered", "/properties/car_columns"),
+    *("/ListAnswer/properties/example", "/answers/items/properties/example"),
+    # The meaning of an unknown column is null.
+    *("/ListColumn/properties/meaning/type", "/header/items/properties/meaning/type"),
+)
 """The ends of the further paths that the OpenAPI document lacks."""
 
 COMMANDS: Final = {

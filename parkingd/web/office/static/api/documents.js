@@ -125,8 +125,8 @@
  * @typedef {{plate: string, text: string | null, match: string, inside_since: string | null,
  *   probably_gone?: boolean, listed: ListedPlate | null, last: JournalEvent | null}} Found
  * @typedef {{line: number} & Reason} FailedRow
- * @typedef {{option: "column" | "word" | "dates" | "encoding" | "deny", subject: string,
- *   meaning: string, others: string[]}} Answer
+ * @typedef {{option: "column" | "word" | "dates" | "encoding" | "deny", column: string | null,
+ *   word: string | null, meaning: string, others: string[]}} Answer
  * @typedef {{kind: "cars" | "column" | "blocks" | "word" | "mark" | "dates" | "encoding",
  *   reason: string, answers: Answer[], column: string | null, values: string[], lines: number[],
  *   row_count: number}} Question

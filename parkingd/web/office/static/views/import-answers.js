@@ -76,7 +76,8 @@ export function argumentsOf({ columns, words, dates, encoding, ...options }) {
  * @param {Question["answers"][number]} answer
  */
 export function takeAnswer(answers, { column, values, reason }, answer) {
-  const { option, subject, meaning, others } = answer;
+  const { option, meaning, others } = answer;
+  const subject = answer.column ?? answer.word ?? "";
   if (option === "column") for (const it of [...others, subject]) answers.columns.set(it, meaning);
   else if (option === "word") {
     const word = { meaning, text: values[0] ?? subject, column };

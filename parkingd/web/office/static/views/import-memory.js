@@ -130,12 +130,11 @@ export async function answerMarks({ marks = {} }, answers, questions) {
     const answer = question.answers.find(
       (it) => it.option === "word" && it.meaning === meanings[index],
     );
-    if (!answer || answers.words.has(answer.subject)) continue;
+    if (!answer || answers.words.has(answer.word ?? "")) continue;
     // One word may answer several marks, as "blocked" does for "Blocked" and "Not blocked".
     const isOpposed = questions.some(
       (other, at) =>
-        meanings[at] !== answer.meaning &&
-        other.answers.some((it) => it.subject === answer.subject),
+        meanings[at] !== answer.meaning && other.answers.some((it) => it.word === answer.word),
     );
     if (!isOpposed) takeAnswer(answers, question, answer);
   }

@@ -23,8 +23,8 @@ export function questionView(question, reading) {
   const radio = { type: "radio", name: "answer", required: true };
   const cell = kind === "encoding" ? foreignCell(question, reading.content) : undefined;
   const options = answers.map((answer, value) => {
-    const { option, subject, meaning } = answer;
-    const own = reading.header.find((it) => it.column === subject);
+    const { option, column, meaning } = answer;
+    const own = reading.header.find((it) => it.column === column);
     const example = kind === "cars" && option === "column" ? own?.example : undefined;
     const hint = cell ? new TextDecoder(ENCODINGS[meaning]).decode(cell) : example;
     return choice(answerText(kind, answer, own), { ...radio, value }, hint);
@@ -61,13 +61,15 @@ function questionText({ kind, column, values: [text = ""], lines }) {
  * @param {Question["answers"][number]} answer
  * @param {Reading["header"][number]} [column] The one that the answer is about.
  */
-function answerText(kind, { option, subject, meaning }, column) {
+function answerText(kind, answer, column) {
+  const { option, meaning } = answer;
   if (option === "dates" || option === "encoding") return valueText(option, meaning);
   if (kind === "blocks") return t(`import.answer.blocks.${option === "deny" ? "yes" : "no"}`);
-  if (kind === "cars" && option === "word") return t("import.answer.sheet", { name: subject });
+  if (kind === "cars" && option === "word")
+    return t("import.answer.sheet", { name: `${answer.word}` });
   if (option === "word") return lookUp(`import.answer.word.${meaning}`) ?? meaning;
   const field = valueText("means", meaning);
-  if (kind === "cars") return `${column ? columnName(column) : subject}: ${field}`;
+  if (kind === "cars") return `${column ? columnName(column) : answer.column}: ${field}`;
   if (kind === "word" && meaning !== "ignore") return t("import.answer.any", { field });
   return lookUp(`import.answer.column.${meaning}`) ?? field;
 }
