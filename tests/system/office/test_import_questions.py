@@ -216,7 +216,13 @@ def test_the_answer_about_a_mark_applies_only_to_the_same_text(site: Site, tmp_p
     choose(desk, file, text.replace("Not blocked", "Blocked cars"))
     desk.sees("“Blocked cars” stands above some rows")
     desk.click("Cancel")
-    choose(desk, file, f"{text}\nBlocked cars\nQA104,Cem\n")
+    text += "\nBlocked cars\nQA104,Cem\n"
+    choose(desk, file, text)
+    answer(desk, "“Blocked cars” stands above some rows", DENY)
+    confirm(desk)
+    access = {it["plate"]: it["access"] for it in site.node.read("list")["items"]}
+    assert (access["QA102"], access["QA104"]) == ("allow", "deny")
+    choose(desk, file, f"{text}\nBlocked staff\nQA105,Dan\n")
     desk.sees("Question 1 of 2")
 
 

@@ -131,7 +131,7 @@ export async function answerMarks({ marks = {} }, answers, questions) {
       (it) => it.option === "word" && it.meaning === meanings[index],
     );
     if (!answer || answers.words.has(answer.word ?? "")) continue;
-    // One word may answer several marks, as "blocked" does for "Blocked" and "Not blocked".
+    // One word may answer several marks, as "blocked" does for "Blocked" and "Blocked cars".
     const isOpposed = questions.some(
       (other, at) =>
         meanings[at] !== answer.meaning && other.answers.some((it) => it.word === answer.word),
