@@ -199,9 +199,11 @@ class CarList:
         """The gate with this number or name. Only the first pass asks for the names."""
         if number := _WHOLE_NUMBER.fullmatch(text):
             return int(number[1]) or None
-        if text and self._gates is None:
+        if not text:
+            return None
+        if self._gates is None:
             self._gates = {plain(name): gate for name, gate in self._named_gates().items()}
-        return (self._gates or {}).get(plain(text)) if text else None
+        return self._gates.get(plain(text))
 
     # --- the rows ------------------------------------------------------------------------
 

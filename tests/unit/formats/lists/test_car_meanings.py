@@ -329,3 +329,7 @@ def test_a_public_log_is_understood_or_causes_a_question(source: str) -> None:
     assert not hint or hint in asked(text, "--gate 1")
     assert inside(text, f"--gate 1 {flags}") == ["QB22"]
     assert all(row.at_ms for row in cars(text, f"--gate 1 {flags}").rows())
+
+
+def test_a_column_beside_chosen_plates_is_not_a_gate_by_its_position() -> None:
+    assert "no gate column" in asked("7,1,QA11\n8,2,QB22\n", "--column plate=3")

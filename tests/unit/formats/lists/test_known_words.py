@@ -133,6 +133,30 @@ def test_a_word_does_not_unblock_where_it_was_clear(text):
     assert fates(text, words=("blocked=allow",)) == "BT"
 
 
+def test_a_code_that_is_explained_for_one_column_stays_a_block_in_another():
+    text = "Plate,Status,Held\nA1,1,0\nA2,ok,1"
+    assert fates(text, "blocked=Held") == "?B"
+    assert fates(text, "blocked=Held", words=("1=allow",)) == "TB"
+
+
+def test_a_further_column_of_notes_is_proposed_beside_a_chosen_one():
+    said = asked("Plate,Xyz,Notes\nA1,a,since 2020\nA2,b,", "reason=Xyz")
+    assert "--column reason=Notes" in said
+
+
+def test_tags_are_proposed_only_for_cells_that_may_be_tags():
+    assert "tag=Auto" in refusal("Name,Auto\nAnn,0007730211\nBob,0007730212")
+    assert "tag=Auto" not in refusal("Name,Auto\nAnn,KA-PI 314\nBob,M-XY 907")
+
+
+def test_two_known_names_make_a_header_even_beside_a_number():
+    assert fates("Plate,Name,17\nA1,Ann,") == "T"
+
+
+def test_a_plate_is_no_remark_because_it_contains_a_limit():
+    assert fates("Plate\nSTOLEN1\nAB123 stolen\nCD456") == "T?T"
+
+
 @pytest.mark.parametrize(
     ("name", "cell", "code"),
     [
