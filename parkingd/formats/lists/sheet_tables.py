@@ -25,8 +25,10 @@ from parkingd.formats.lists.words import WORDS, is_group, limit_in, words_of
 
 CUT_OFF: Final = Coded("the last row is incomplete: the file may be cut off", "row_cut_off")
 
-_CARS: Final = re.compile(r"(?:(?:[A-Z -]++\d|\d[\d -]*+[A-Z])[A-Z\d -]*+\n)++")
-"""Matches lines that each have a usual plate. A row with such a plate needs no other test."""
+_LATIN_PLATE: Final = r"(?:[A-ZÄÖÜ -]++\d|\d[\d -]*+[A-Z])[A-Z\d -]*+"
+_OTHER_PLATE: Final = r"(?![^\d\n]+ \d+\n|[\d .-]+\n)(?=.*\d\d)[\w .-]++"
+"""It is neither a total nor an amount, and no header has two digits in a row."""
+_CARS: Final = re.compile(rf"(?:(?:{_LATIN_PLATE}|\d{{6,}}+|{_OTHER_PLATE})\n)++")
 _RULE: Final = re.compile(r"[-=_*:+ ]*|```\w*")
 """Matches an empty row, a line that is drawn with signs, and the fence of a Markdown block."""
 _SHORT_NAME_MAX: Final = 3
@@ -79,7 +81,7 @@ class SheetTables:
         kind = _Kind.ROW
         for part in chain(first, parts):
             if isinstance(part, BadRow) or (
-                isinstance(part, Block) and _are_cars(table, part.columns)
+                isinstance(part, Block) and kind is not _Kind.RULE and self._are_rows(part, table)
             ):
                 yield table, part._replace(marks=repeat(marks)) if isinstance(part, Block) else part
                 kind = _Kind.ROW
@@ -101,10 +103,22 @@ class SheetTables:
                     is_clear = marks == own or not WORDS["allow"].isdisjoint(words_of(text))
                     marks = own if is_clear and is_group(text, self._groups) else (*own, text)
 
+    def _are_rows(self, block: Block, table: Table) -> bool:
+        """Whether this block has only whole rows, so that it need not be taken apart."""
+        if not 0 < len(table.columns) <= len(block.columns):
+            return False
+        cars = block.columns[table.car_place]
+        return _are_usual(cars, table) or all(
+            self._kind(Line(0, [it[at] for it in block.columns]), table, is_apart=False)
+            is _Kind.ROW
+            for at, car in enumerate(cars)
+            if not _are_usual((car,), table)
+        )
+
     def _kind(self, line: Line, table: Table, *, is_apart: bool) -> _Kind:
         """``is_apart``: an empty row is above the line."""
         cells = line.cells
-        if _are_cars(table, list(zip(cells))):
+        if 0 < len(table.columns) <= len(cells) and _are_usual((cells[table.car_place],), table):
             return _Kind.ROW
         filled = [it for it in cells if it]
         if _RULE.fullmatch("".join(filled)):
@@ -161,8 +175,10 @@ class SheetTables:
             return True
         own = "".join(cells[table.car_place : table.car_place + 1])
         count = 0 if re.search(r"\d\d", own) else self._finder.known_count(cells)
+        if count != 1:
+            return count > 1
         is_name = self._finder.field_of(own) in CAR_FIELDS and len(own) > _SHORT_NAME_MAX
-        return count > 1 or (count == 1 and (is_name or not (own.isupper() or own.isdecimal())))
+        return is_name or not (own.isupper() or own.isdecimal())
 
     def _further_table(self, line: Line, above: Table) -> Table:
         """If the cars stay in their column, an empty cell keeps the name above it."""
@@ -199,10 +215,9 @@ def _fitted(line: Line, width: int) -> Line | Block:
     return line._replace(cells=(line.cells + [""] * width)[:width])
 
 
-def _are_cars(table: Table, columns: Sequence[Sequence[str]]) -> bool:
-    """Whether all rows with these columns are whole, and have a usual plate."""
-    if not 0 < len(table.columns) <= len(columns):
-        return False
-    cars = columns[table.car_place]
+def _are_usual(cars: Sequence[str], table: Table) -> bool:
+    """Whether each of these cells is a usual plate, so that its row needs no other test. A cell
+    in mixed case may be a heading, such as ``Block A12``."""
+    text = "\n".join(cars) + "\n"
     is_header = table.columns[table.car_place].name in cars
-    return not is_header and _CARS.fullmatch("\n".join(cars) + "\n") is not None
+    return not is_header and text in (text.upper(), text.lower()) and bool(_CARS.fullmatch(text))

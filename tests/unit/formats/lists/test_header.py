@@ -8,7 +8,9 @@ from parkingd.errors import UsageError
 from parkingd.formats.lists.car_list import CarList, ListOptions
 from parkingd.formats.lists.choices import CARS, NO_CHOICES, Choices
 from parkingd.formats.lists.column_names import TICKETS
+from parkingd.formats.lists.known_terms import PlateRow
 from parkingd.formats.lists.list_file import ListFile
+from parkingd.formats.lists.records import BLOCK_ROWS, BadRow
 from tests.support.workbooks import workbook
 from tests.unit.formats.lists.reading import denials, known, local_ms, plates, refusal
 
@@ -131,3 +133,27 @@ def test_titles_totals_and_comments_are_named_in_a_warning():
         "not read as a plate: line 1 ('Parking list'), line 4 ('# ask Bob'), line 5 ('Total 1');"
         " 3 in all"
     ]
+
+
+@pytest.mark.parametrize("form", ["AB{}", "ÖD-A {}", "ab{}", "100{}", "\u4eacA{}", "AB.{}.C"])
+@pytest.mark.parametrize(
+    ("odd", "first", "next_ones"),
+    [
+        ("ZOE,Ann", PlateRow, PlateRow),
+        ("Total 12,", None, PlateRow),
+        ("\u5408\u8ba1 12,", None, PlateRow),
+        ("# moved 2026,", None, PlateRow),
+        ("Plate,Name", None, PlateRow),
+        ("plate1,name", None, PlateRow),
+        ("Former residents,", None, BadRow),
+        ("Former 2026,", None, BadRow),
+        (",Former residents", None, BadRow),
+    ],
+)
+def test_a_line_means_the_same_far_down_in_a_long_file(form, odd, first, next_ones):
+    for place in (3, BLOCK_ROWS + 7):
+        lines = [f"{form.format(1_000 + it)},Ann" for it in range(2 * BLOCK_ROWS + 9)]
+        lines.insert(place, odd)
+        rows = known("Plate,Name\n" + "\n".join(lines) + "\n").rows
+        kinds = {it.line - 2: type(it) for it in rows}
+        assert [kinds.get(place + it) for it in (-1, 0, 1)] == [PlateRow, first, next_ones]
