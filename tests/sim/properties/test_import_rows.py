@@ -65,7 +65,7 @@ def assert_read_alike(header, usual, odd):
     with (
         patch.object(separated, "_columns", return_value=[]),
         patch.object(json_objects, "_are_alike", return_value=False),
-        patch.object(sheet_tables, "_are_cars", return_value=False),
+        patch.object(sheet_tables, "_are_usual", return_value=False),
         patch.object(RowReader, "_entries", return_value=None),
     ):
         assert by_block == read(text)
