@@ -59,3 +59,5 @@ def test_an_unusable_url_is_refused_and_not_repeated(cluster: Cluster) -> None:
         answer = node.ctl("notify", "add", *words)
         assert (answer.status, SECRET in answer.out + answer.err) == (2, False), words
     assert node.read("notify")["items"] == []
+    webhook = node.ctl("notify", "add", "x", f"http://127.0.0.1/{SECRET}")
+    assert (webhook.status, "json:// in place of http://" in webhook.out + webhook.err) == (2, True)

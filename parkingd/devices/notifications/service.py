@@ -33,8 +33,12 @@ would delay the others."""
 TITLE_LENGTH_MAX: Final = 120
 
 _EXAMPLES: Final = (
-    "it begins with its service: mailtos:// for e-mail, ntfys://, tgram://, or jsons:// in place "
-    "of https:// for a webhook; see docs/operate/notifications.md"
+    "it begins with its service: mailtos:// for e-mail, ntfys://, tgram://, or jsons:// for a "
+    "webhook; see docs/operate/notifications.md"
+)
+_WEBHOOK: Final = (
+    "for a webhook, write json:// in place of http://, or jsons:// in place of https://; for a "
+    "monitor, add --heartbeat"
 )
 
 
@@ -121,7 +125,13 @@ class NotificationService:
             if result.error:
                 hint = "it begins with https:// or http://" if given.kind else _EXAMPLES
                 reason = f"the URL cannot be used: {result.error}"
-                done(Failure(ErrorCode.USAGE, Coded(reason, "unusable_url", field="url"), hint))
+                remark = Coded(reason, "unusable_url", field="url")
+                if not given.kind and (given.password or "").lower().startswith(
+                    ("http:", "https:")
+                ):
+                    remark = Coded(reason, "webhook_url", field="url")
+                    hint = _WEBHOOK
+                done(Failure(ErrorCode.USAGE, remark, hint))
                 return
             secret = f"{PASSWORDS}.{secrets.token_hex(8)}"
             new = replace(given, kind=given.kind or result.service, secret=secret, password=None)

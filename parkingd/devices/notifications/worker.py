@@ -8,12 +8,14 @@ result, and its time limit starts again. The last line of the output is the fina
 """
 
 import json
+import os
 import re
 import signal
 import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from functools import partial
+from ipaddress import ip_address
 from urllib.parse import unquote, urlsplit
 from urllib.request import Request, urlopen
 
@@ -41,6 +43,14 @@ def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], 
     return delivery.send(**message) if message else Result(delivery.service_name)
 
 
+def _is_of_this_machine(url: str) -> bool:
+    try:
+        host = urlsplit(url).hostname or ""
+        return host == "localhost" or ip_address(host).is_loopback
+    except ValueError:
+        return False
+
+
 def without_secrets(text: str, url: str) -> str:
     """The text with every part of the URL replaced by asterisks. Any part of a URL may be a secret,
     even its host."""
@@ -59,6 +69,8 @@ def main() -> None:
     """Run the job on standard input. A job without a message only checks its URL."""
     job = json.load(sys.stdin)
     output = sys.stdout
+    if _is_of_this_machine(job["url"]):  # A proxy would get the message, and call its own machine.
+        os.environ["no_proxy"] = "*"
 
     def report(result: Result) -> None:
         signal.alarm(job["timeout_s"])  # This also ends the process of a daemon that was killed.

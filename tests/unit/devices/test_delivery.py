@@ -262,3 +262,16 @@ def test_a_check_that_does_not_finish_does_not_blame_the_url(
     failure = asyncio.run(add())
     assert (failure.code, failure.reason.code) == (code, "url_unchecked")
     assert "mailtos" not in failure.hint
+
+
+def test_a_proxy_gets_the_requests_for_other_machines_and_none_for_this_one(
+    servers: Servers, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with inbox(proxied := tmp_path / "proxied") as (_, proxy):
+        monkeypatch.setenv("http_proxy", f"http://{proxy}")
+        monkeypatch.setenv("no_proxy", "")
+        by_name = servers.web.replace("127.0.0.1", "localhost")
+        for url in (f"json://{servers.web}/hook", f"http://{by_name}/ping", "http://far.invalid/"):
+            assert deliver(url, "a line") == DELIVERED
+    assert [it["path"] for it in received(proxied, "GET")] == ["http://far.invalid/"]
+    assert (len(received(servers.file, "POST")), len(received(servers.file, "GET"))) == (1, 1)
