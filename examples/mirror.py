@@ -1,20 +1,34 @@
 #!/usr/bin/env python3
 """Mirrors the entries and exits of a car park into the SQLite table `passages`, each of them once.
 
-    TOKEN=... python examples/mirror.py passages.db http://10.0.0.1:9745 http://10.0.0.2:9745
+    TOKEN=... python examples/mirror.py --ca ca.crt passages.db \\
+        https://10.0.0.1:9746 https://10.0.0.2:9746
 
-Name every node, and give a token with the role `read`. The script may be killed at any time. Its
+Name every node, and give a token with the role `read`. The script may be killed at any time. It
+waits for a node that is down, and exits with 1 on a refusal, which waiting would not cure. Its
 rules and their limits are in docs/programs/mirror.md.
 """
 
+import argparse
 import json
 import os
 import sqlite3
+import ssl
 import sys
 import time
+from contextlib import suppress
+from http import HTTPStatus
 from http.client import HTTPException
 from typing import Any
-from urllib.request import Request, urlopen
+from urllib.error import HTTPError
+from urllib.request import (
+    HTTPSHandler,
+    ProxyHandler,
+    Request,
+    build_opener,
+    install_opener,
+    urlopen,
+)
 
 Json = dict[str, Any]
 
@@ -108,18 +122,64 @@ def catch_up(db: sqlite3.Connection, node: str, token: str) -> None:
         after = page["next"]
 
 
+def explain(error: Exception) -> str:
+    """The error, with the node's own reason and remedy if it has sent them."""
+    if not isinstance(error, HTTPError):
+        return str(error)
+    text = ""
+    with suppress(OSError, HTTPException, ValueError, KeyError, TypeError):
+        text = error.read().decode()
+        text = "{reason}; {hint}".format_map(json.loads(text))
+    return text.strip() or str(error)
+
+
+def is_refusal(error: Exception) -> bool:
+    """Whether the same request would fail again. A wrong token is judged by `mirror_all`."""
+    if isinstance(error, HTTPError):
+        passing = HTTPStatus.UNAUTHORIZED, HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS
+        return error.code < HTTPStatus.INTERNAL_SERVER_ERROR and error.code not in passing
+    cause = getattr(error, "reason", None)
+    return isinstance(cause, ssl.SSLError) and cause.errno == ssl.SSL_ERROR_SSL
+
+
+def mirror_all(db: sqlite3.Connection, nodes: list[str], token: str) -> None:
+    """Catch up with each node once. Exits on a refusal."""
+    errors = []
+    for node in nodes:
+        try:
+            catch_up(db, node, token)
+        except (OSError, HTTPException) as error:
+            print(f"{node}: {explain(error)}", file=sys.stderr)
+            errors.append(error)
+    # A node with a new disk knows no token until it has joined, so one such node ends nothing.
+    is_token_unknown = len(errors) == len(nodes) and any(
+        isinstance(it, HTTPError) and it.code == HTTPStatus.UNAUTHORIZED for it in errors
+    )
+    if is_token_unknown or any(map(is_refusal, errors)):
+        sys.exit(1)
+
+
 def main() -> None:
-    if len(sys.argv) < 3 or "TOKEN" not in os.environ:
-        sys.exit("usage: TOKEN=... mirror.py DATABASE URL...")
-    db = sqlite3.connect(sys.argv[1])
+    parser = argparse.ArgumentParser(usage="TOKEN=... %(prog)s [--ca FILE] DATABASE URL...")
+    parser.add_argument("--ca", help="the authority of the nodes; default: those of the system")
+    parser.add_argument("database")
+    parser.add_argument("nodes", nargs="+")
+    given = parser.parse_args()
+    if "TOKEN" not in os.environ:
+        parser.error("the variable TOKEN is not set")
+    try:
+        tls = ssl.create_default_context(cafile=given.ca)
+    except OSError as error:
+        parser.error(f"cannot use {given.ca}: {error.strerror}")
+    tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # It refuses what `openssl req -x509` makes.
+    # A proxy from the variable http_proxy would get the token.
+    install_opener(build_opener(ProxyHandler({}), HTTPSHandler(context=tls)))
+    os.umask(0o077)  # The database has plates.
+    db = sqlite3.connect(given.database)
     db.execute("PRAGMA journal_mode = WAL")  # Readers of the mirror do not block it.
     db.executescript(SCHEMA)
     while True:
-        for node in sys.argv[2:]:
-            try:
-                catch_up(db, node, os.environ["TOKEN"])
-            except (OSError, HTTPException) as error:
-                print(f"{node}: {error}", file=sys.stderr)
+        mirror_all(db, given.nodes, os.environ["TOKEN"])
         time.sleep(PAUSE_S)
 
 

@@ -134,6 +134,8 @@ class Config:
     api_cert: Path | None
     """None: plain HTTP."""
     api_cert_key: Path | None
+    behind_tls_proxy: bool = False
+    """Whether plain HTTP from other machines counts as encrypted."""
     office: Address | None
     """Where to serve the office; None: nowhere."""
     cameras: tuple[Camera, ...]
@@ -262,6 +264,7 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
         api_tokens=settings.path("api_tokens"),
         api_cert=settings.path("api_cert"),
         api_cert_key=settings.path("api_cert_key"),
+        behind_tls_proxy=settings.switch("behind_tls_proxy", False),
         office=settings.listener("office"),
         cameras=_cameras(settings),
         barriers=_barriers(settings),

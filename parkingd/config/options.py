@@ -52,7 +52,8 @@ OPTIONS: Final = (
            "Join a car park, and save its cookie. Give the output of `parkingd-ctl invite`, a file "
            "that holds it, or - for standard input.", "none"),
     Option("api", "--api", "PARKINGD_API", "[ADDR:]PORT", _WEB,
-           "HTTP port for cameras and other programs.", "off"),
+           "HTTP port for cameras and programs. Without HTTPS, other machines get only what a lane "
+           "needs.", "off"),
     Option("office", "--office", "PARKINGD_OFFICE", "[ADDR:]PORT", _WEB,
            "HTTPS port of the office, the attendants' page. Without --api-cert it makes its own "
            "certificate.", "off"),
@@ -62,6 +63,9 @@ OPTIONS: Final = (
            "PEM file with the certificate for HTTPS.", "none, so --api uses plain HTTP"),
     Option("api_cert_key", "--api-cert-key", "PARKINGD_API_CERT_KEY", "FILE", _WEB,
            "PEM file with its unencrypted private key.", "in the certificate file"),
+    Option("behind_tls_proxy", "--behind-tls-proxy", "PARKINGD_BEHIND_TLS_PROXY", "", _WEB,
+           "Serve everything over plain HTTP too, because your own proxy or mesh encrypts the "
+           "traffic. Set the key to true or the variable to 1 for that.", "off"),
     Option("api_tokens", "--api-tokens", "PARKINGD_API_TOKENS", "FILE", _WEB,
            "File with tokens for this node alone, beside those that all nodes share. Each "
            "line has a role (read, lane, attendant or operator), a token and an optional name.",

@@ -89,6 +89,7 @@ class Services:
         address, credentials = self._config.api, self._credentials
         if address is None or credentials is None or credentials.tokens is None:
             return
+        from parkingd.web.api.plain_http import PlainHttp
         from parkingd.web.api.service import ApiService
 
         tokens, tls, driver = credentials.tokens, credentials.tls, self._driver
@@ -104,6 +105,7 @@ class Services:
             driver.observe,
             driver.node,
             self.pictures,
+            PlainHttp(self._config.behind_tls_proxy, lambda: self.office),
         )
         self.api = self._listen(api)
         values = {"address": str(self.api), "tls": tls is not None}
@@ -114,6 +116,7 @@ class Services:
         config, credentials = self._config, self._credentials
         if config.office is None or credentials is None or credentials.tokens is None:
             return
+        from parkingd.web.api.plain_http import PlainHttp
         from parkingd.web.office.service import OfficeService
 
         office = OfficeService(
@@ -125,6 +128,7 @@ class Services:
             keys,
             title=lambda: self.site().title,
             pictures=self.pictures,
+            plain=PlainHttp(config.behind_tls_proxy),
         )
         self.office = self._listen(office)
         link = office.sessions.link

@@ -366,10 +366,8 @@ def test_an_operator_can_invite_and_join_a_new_machine(gary: Daemon) -> None:
 
 @pytest.mark.slow
 def test_a_node_leaves_when_an_operator_names_it(cluster: Cluster) -> None:
-    diane = cluster.start("diane", "--api", "0.0.0.0:0", "--api-tokens", tokens(cluster))
+    diane = cluster.start("diane", "--api", 0, "--api-tokens", tokens(cluster))
     api = Api(diane)
-    status, document = api.ask("POST", "/v1/invite", {"valid_s": 60})
-    assert (status, "requires HTTPS" in document["reason"]) == (403, True)
     for body in ({}, {"node": "gary"}):
         status, document = api.ask("POST", "/v1/leave", body)
         assert (status, document["reason"]) == (400, "this is diane")

@@ -47,7 +47,8 @@ extraVolumes: []
 extraVolumeMounts: []
 
 services:
-  # services.api is the Service NAME-api, for cameras and other clients of the HTTP API.
+  # services.api is the Service NAME-api, for cameras. Other programs need config.api_cert, or
+  # config.behind_tls_proxy if an Ingress or a mesh encrypts their traffic.
   api:
     # LoadBalancer, NodePort or ClusterIP; empty: no Service. With a type, the nodes listen on port
     # 9745, unless config.api names another.

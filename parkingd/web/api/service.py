@@ -23,7 +23,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
-from parkingd.protocol.wire.messages import Address, is_loopback
+from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.answers import Answers, document, wrong_role
 from parkingd.web.api.body_limits import body_bytes_max
 from parkingd.web.api.camera_contacts import CameraContacts
@@ -33,6 +33,7 @@ from parkingd.web.api.camera_readiness import READY_PATH, NodeHealth, camera_rea
 from parkingd.web.api.capacity import Capacity
 from parkingd.web.api.long_poll import LongPolls
 from parkingd.web.api.openapi import PATH, openapi
+from parkingd.web.api.plain_http import PlainHttp
 from parkingd.web.api.procedures import checked_arguments, needs_thread, perform
 from parkingd.web.api.request_arguments import read_arguments
 from parkingd.web.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
@@ -88,10 +89,11 @@ class ApiService:
         observe: Callable[[Fact], None] = lambda _: None,
         health: NodeHealth | None = None,
         pictures: Pictures | None = None,
+        plain: PlainHttp | None = None,
     ) -> None:
         """``ended`` is called when the server stops accepting connections. ``cameras`` may change.
         ``observe`` passes a fact about cameras to the node."""
-        self._is_private = tls is not None or is_loopback(address.host)
+        self._plain = plain or PlainHttp()
         self._leaving: set[asyncio.Task[Any]] = set()
         """The client tasks with a pending `leave` request."""
         self._answers = Answers(calls)
@@ -165,18 +167,17 @@ class ApiService:
         return self._tokens.bearer(request.headers.get("authorization", "")) or NO_TOKEN
 
     def _route_verb(self, request: Request, verb: Verb, caller: Grant) -> Route | Response:
-        role = caller.role
-        answers = (self._lane_answers if role == LANE else self._answers).acting_as(caller.name)
+        role, is_exposed = caller.role, self._plain.exposes(request)
         if role not in verb.roles:
             _log_refusal(request, "forbidden", by=caller.name, verb=verb.name)
             return self._answers.refusal(wrong_role(role, verb.roles))
-        if verb.is_secret and not self._is_private:
-            hint = "give --api-cert, or bind --api to loopback and send the request locally"
-            trouble = Trouble("forbidden", "a secret response requires HTTPS", hint)
-            return self._answers.refusal(trouble)
+        if is_exposed and LANE not in verb.roles:
+            _log_refusal(request, "plain_http", by=caller.name, verb=verb.name)
+            return self._answers.refusal(self._plain.refusal(request))
+        answers = self._lane_answers if role == LANE or is_exposed else self._answers
         capacity = self._capacity
         query = parse_qs(request.query)
-        answer = partial(self._answer, answers, verb)
+        answer = partial(self._answer, answers.acting_as(caller.name), verb)
         bytes_max = body_bytes_max(verb)
         if needs_thread(verb, query):
             return Route(

@@ -7,6 +7,7 @@ reach the port of the lanes with a browser's credentials.
 import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable
+from functools import partial
 from typing import Any, Final
 
 from parkingd.client.control.client import Trouble
@@ -17,6 +18,7 @@ from parkingd.formats.cameras.pictures import STEP_BYTES
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.camera_paths import camera_in
+from parkingd.web.api.plain_http import PlainHttp
 from parkingd.web.api.service import ApiService
 from parkingd.web.api.tokens import UNCONFIRMED, Tokens
 from parkingd.web.http.messages import READ_METHODS, Request, Response
@@ -51,18 +53,18 @@ class OfficeService(ApiService):
         keys: KeyPair,
         title: Callable[[], str],
         pictures: Pictures | None = None,
+        plain: PlainHttp | None = None,
     ) -> None:
         """``tls``: None makes certificates from ``keys``. ``title`` returns the name of the lot."""
         self._keys = keys
         self._files = static_files()
+        serve = partial(super().__init__, calls, address, tokens, pictures=pictures, plain=plain)
         if tls is None:
             own = Certificates(keys)
             self._files["/ca.crt"] = Response(200, own.authority, "application/x-pem-file")
-            super().__init__(calls, address, tokens, own.context, ended, {}, pictures=pictures)
+            serve(own.context, ended, {})
         else:
-            super().__init__(
-                calls, address, tokens, lambda _host: tls, ended, {}, pictures=pictures
-            )
+            serve(lambda _host: tls, ended, {})
         self.sessions = Sessions(
             self._answers, keys, lambda: tokens.access, title, has_ca=tls is None
         )
@@ -83,7 +85,7 @@ class OfficeService(ApiService):
 
     def _route(self, request: Request) -> Route | Response:
         path = request.path
-        if not request.is_private:
+        if not (request.is_private or self._plain.is_behind_tls_proxy):
             return to_https(request)
         if path in self._files:
             return self._wrong_method(request) or self._files[path]

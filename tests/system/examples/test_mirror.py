@@ -7,7 +7,7 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -18,7 +18,8 @@ import pytest
 from parkingd.cli.demo.ports import free_port
 from tests.support.api import TOKENS, Api, tokens
 from tests.support.harness import Cluster, Daemon, agree
-from tests.support.polling import until
+from tests.support.office_client import Page
+from tests.support.polling import TIMEOUT_S, until
 from tests.system.trouble.cable import Cable
 
 GATES = {"in": 1, "out": 2}
@@ -181,6 +182,59 @@ def test_the_mirror_starts_again_when_its_cursor_has_lost_its_meaning(cluster: C
         record_and_mirror(db, "LMN", 20)
         shutil.rmtree(data)
         record_and_mirror(db, "PRT", 60)
+
+
+def test_the_mirror_trusts_the_given_authority_ignores_a_proxy_and_keeps_its_file_private(
+    cluster: Cluster,
+) -> None:
+    north = cluster.start("north", "--office", 0, "--api", 0, "--api-tokens", tokens(cluster))
+    north.read("track", "ACE333", 1)
+    (authority := cluster.root / "ca.crt").write_text(Page(north).ask("/ca.crt").body)
+    nowhere = f"http://127.0.0.1:{free_port(1)}"
+    env = {"TOKEN": TOKENS["read"], "http_proxy": nowhere, "https_proxy": nowhere}
+
+    def has_the_car(path: Path) -> bool:
+        with (
+            suppress(sqlite3.Error),
+            closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as db,
+        ):
+            return passages(db) == {("in", "ACE333"): 1}
+        return False
+
+    for name, node in {"tls": f"https://{north.address('office')}", "plain": url(north)}.items():
+        path = cluster.root / f"{name}.db"
+        command = [sys.executable, mirror.__file__, "--ca", authority, path, node]
+        with subprocess.Popen(command, env=env, umask=0o022) as process:
+            try:
+                until(partial(has_the_car, path), f"the mirror has read {node}")
+            finally:
+                process.kill()
+        assert path.stat().st_mode & 0o777 == 0o600
+
+
+def test_the_mirror_ends_on_a_refusal_but_not_on_a_node_that_is_down_or_new(
+    cluster: Cluster,
+) -> None:
+    north = cluster.start("north", "--office", 0, "--api", 0, "--api-tokens", tokens(cluster))
+    down = f"http://127.0.0.1:{free_port(1)}"
+    for token, node, words in (
+        (TOKENS["lane"], url(north), "the role lane is not allowed to do this; use a token"),
+        ("revoked" * 3, url(north), "no valid token"),
+        (TOKENS["read"], f"https://{north.address('office')}", "CERTIFICATE_VERIFY_FAILED"),
+        (TOKENS["read"], f"https://{north.address('api')}", "SSL"),
+    ):
+        command = [sys.executable, mirror.__file__, cluster.root / "passages.db", down, node]
+        ended = subprocess.run(
+            command, env={"TOKEN": token}, capture_output=True, text=True, timeout=TIMEOUT_S
+        )
+        assert (ended.returncode, words in ended.stderr) == (1, True), ended.stderr
+
+    north.read("track", "ACE333", 1)
+    without_the_token = cluster.start("south", "--api", 0)
+    with database() as db:
+        mirror.mirror_all(db, [down], TOKENS["read"])
+        mirror.mirror_all(db, [down, url(without_the_token), url(north)], TOKENS["read"])
+        assert passages(db) == {("in", "ACE333"): 1}
 
 
 def event(type_: str, time: str, **fields: object) -> dict[str, Any]:
