@@ -481,7 +481,7 @@ _NODES: Final = {
     ),
     "join": CommandHelp(
         "HOST[:PORT]",
-        "Connect this node to another one, by its address.",
+        "Connect this node to another one, and merge their car parks.",
         ("join 10.0.0.2", "join gate-2.lan:7744 --timeout 20"),
         argument(
             "address",

@@ -11,7 +11,9 @@ from parkingd.client import CarPark
 from parkingd.config import Config
 from parkingd.config.options import CAMERAS
 from parkingd.core.toml_text import toml_value
+from parkingd.daemon.preflight import cookie_sources
 from parkingd.formats.toml_reader import read_toml
+from parkingd.peers.secrets.keys import DEFAULT_FILE, preview_cookie
 from parkingd.peers.secrets.sealing import KEYS_FILE
 from parkingd.storage.damage.replica_ids import continue_in_copy
 from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir
@@ -24,7 +26,8 @@ def retired(trial: Path) -> Path:
 
 def move_record(config: Config) -> None:
     """Copy the database of the stopped trial daemon to the service. The copy keeps the replica id,
-    and the original loses it, so that two disks never create events under one id."""
+    and the original loses it, so that two disks never create events under one id. The cookie in the
+    home directory is retired with the original, so that a new trial does not join the service."""
     trial, owner = config.data_dir, {"cluster": config.cluster, "name": config.name}
     assert trial is not None
     names = (f"{DATABASE_FILE}-wal", "incarnation", KEYS_FILE, DATABASE_FILE, "identity")
@@ -42,6 +45,9 @@ def move_record(config: Config) -> None:
         run("chown", "--recursive", f"{USER}:{USER}", DATA.resolve())
         run("sync", "--file-system", DATA)
         (trial / "identity").unlink()
+    cookie = preview_cookie(cookie_sources(config), None)
+    if config.home and cookie and Path(cookie.origin) == config.home / DEFAULT_FILE:
+        shutil.move(cookie.origin, trial / DEFAULT_FILE)
     with contextlib.suppress(OSError):  # It may be a mount point.
         trial.rename(retired(trial))
 

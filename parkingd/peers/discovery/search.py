@@ -6,7 +6,7 @@ from typing import Final, Protocol
 
 from parkingd.peers.discovery.proposals import Proposals
 from parkingd.peers.discovery.static import FIRST_ROUND_S, StaticSource
-from parkingd.protocol.api.facts import Candidate, DiscoveryReady, Fact, Finding
+from parkingd.protocol.api.facts import Candidate, DiscoveryReady, Fact, Finding, MergePermitted
 from parkingd.protocol.wire.messages import Address
 
 JOINED_MAX: Final = 64
@@ -32,7 +32,7 @@ class Search:
         self._on_fact = on_fact
         self._proposals = Proposals()
         self._sources: list[Source] = []
-        self._joined: dict[Address, asyncio.Task[None]] = {}
+        self._joined: dict[Address, tuple[StaticSource, asyncio.Task[None]]] = {}
         """The addresses that were added at run time."""
         self._ready: DiscoveryReady | None = None
 
@@ -51,21 +51,26 @@ class Search:
         self._on_fact(self._ready)
 
     def add_peer(self, address: Address) -> bool:
-        """Add a peer address, which is used until the daemon stops. Return False if too many
-        addresses have been added."""
-        if address in self._joined:
-            return True
-        if len(self._joined) >= JOINED_MAX:
-            return False
-        source = StaticSource([address])
-        self._joined[address] = asyncio.get_running_loop().create_task(source.start(self._found))
-        self._sources.append(source)
+        """Add a peer address, which is used until the daemon stops, and permit a merge with the car
+        park there. Return False if too many addresses have been added."""
+        if address not in self._joined:
+            if len(self._joined) >= JOINED_MAX:
+                return False
+            new = StaticSource([address])
+            self._joined[address] = new, asyncio.create_task(new.start(self._found))
+            self._sources.append(new)
+        source, first_round = self._joined[address]
+        first_round.add_done_callback(lambda _: self._permit_merge(source))
         return True
+
+    def _permit_merge(self, source: StaticSource) -> None:
+        for address in source.addresses:
+            self._on_fact(MergePermitted(address))
 
     async def stop(self) -> None:
         """Stop all sources that were started."""
         if self._joined:
-            await asyncio.wait(self._joined.values(), timeout=FIRST_ROUND_S)
+            await asyncio.wait([task for _, task in self._joined.values()], timeout=FIRST_ROUND_S)
         if self._sources:
             await asyncio.gather(*(source.stop() for source in self._sources))
 

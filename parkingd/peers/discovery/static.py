@@ -74,6 +74,11 @@ class StaticSource:
         self._found: Callable[[Finding], None] = _discard
         self._task: asyncio.Task[None] | None = None
 
+    @property
+    def addresses(self) -> list[Address]:
+        """The addresses that the peers have resolved to."""
+        return [address for peer in self._peers for address in peer.absences]
+
     async def start(self, found: Callable[[Finding], None]) -> None:
         """Resolve every peer once, within 2 s, and keep polling in the background."""
         self._found = found

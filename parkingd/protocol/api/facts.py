@@ -73,6 +73,7 @@ class LinkFailure(Enum):
     PROTOCOL_VERSION = "protocol_version"
     OTHER_CLUSTER = "other_cluster"
     OTHER_ADMISSION = "other_admission"
+    OTHER_CAR_PARK = "other_car_park"
 
 
 @frozen
@@ -98,6 +99,13 @@ class Candidate:
     """The source withdraws the address, which is no longer listed. This never removes a member."""
     detail: str = ""
     """The source's query and its response, for `discover`. Untrusted."""
+
+
+@frozen
+class MergePermitted:
+    """An operator has run `join` with this address."""
+
+    address: Address
 
 
 @frozen
@@ -345,6 +353,7 @@ ClusterFact = (
     | ClockSet
     | ConnectionFailed
     | Candidate
+    | MergePermitted
     | LookUp
     | DiscoveryReady
     | OwnAddressChanged

@@ -403,6 +403,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
         st.booleans(),
         requests,
+        requests,
     ),
     msg.Unreachable: every_field(
         msg.Unreachable,

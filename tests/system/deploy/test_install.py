@@ -345,6 +345,8 @@ def test_a_running_trial_becomes_the_service_with_all_that_it_has(site: Site) ->
 
     assert "no shared address" in one.type("parkingd install --port 7744")
     assert not one.type("find . ~/.local -user root")
+    one.type("test ! -e ~/.parkingd.cookie")  # A new trial must not join the service.
+    assert ".installed/" in one.type("find ~/.local -name .parkingd.cookie")
     one.machine.run("rm -r /home/tech/parkingd/.venv /home/tech/.local; systemctl restart parkingd")
     one.type("sudo parkingd-ctl wait --for ready --for inside=1 --timeout 30")
     assert one.ask("members")["items"][0]["replica"] == replica

@@ -7,6 +7,7 @@ _EVENT_TYPES: Final = ("capacity", "transfer", "replica_fenced")
 NAMES: Final = {
     "field ListedPlate.parts: tuple[parkingd.client.answers.LaterPeriod, ...] | None": "parts",
     "warning member_needs_upgrade": "member_needs_upgrade",
+    "warning access_merged": "access_merged",
     "parkingd-ctl demo --minutes": "demo --minutes",
     **{f"event {it}": it for it in _EVENT_TYPES},
 }
@@ -15,6 +16,7 @@ NAMES: Final = {
 VALUES: Final = (
     "member_needs_upgrade",
     "long_stays",
+    "access_merged",
     "way_back_closed",
     *_EVENT_TYPES,
 )

@@ -20,7 +20,6 @@ from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple
 
 from parkingd.core.events.kinds import Event, Join, Setting
-from parkingd.core.lot.access import ACCOUNT, TOKEN, TOMBSTONE, Access
 from parkingd.core.lot.metadata import founder_of
 from parkingd.core.lot.registers import AUTO
 from parkingd.core.state.lot_state import LotState
@@ -42,11 +41,8 @@ from parkingd.core.state.merge_rules import Proposal, Source, Weight, holds, nee
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_ORIGIN, Dot, Now, ReplicaId
-from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
-from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.messages import Hello, Sender
 
 TOGETHER_MS: Final = 600_000
@@ -336,7 +332,6 @@ class LotMerge:
         before.weigh()
         for keys in defended_keys(self._shared.replica.state.metadata):
             self._reconcile_keys(before, keys, now)
-        self._warn_of_access(before, now)
 
     def tick(self, now: Now) -> None:
         """Run `reconcile` again if it was postponed until the joins of the other lot arrive, and
@@ -357,25 +352,6 @@ class LotMerge:
         ):
             self._settled_ms = now.mono_ms + SETTLE_MS
         return self._settled_ms is None or now.mono_ms < self._settled_ms
-
-    def _warn_of_access(self, before: PreMergeState, now: Now) -> None:
-        """Name the tokens and accounts that the other lots have brought."""
-        metadata = self._shared.replica.state.metadata
-        brought = {
-            key[1:]
-            for key, it in metadata.access.items()
-            if key[0] in (TOKEN, ACCOUNT) and before.is_brought((it.origin, it.seq), 0)
-        }
-        grants = Access(metadata.access).grants if brought else {}
-        if ids := brought & grants.keys():
-            names = shortened(", ".join(sorted({grants[it].name for it in ids})))
-            self._shared.warn(
-                WarningKind.ACCESS_MERGED.of(names=names),
-                lambda later: (
-                    later.mono_ms - now.mono_ms >= DAY_MS
-                    or all(TOMBSTONE + it in metadata.access for it in ids)
-                ),
-            )
 
     def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
         state = self._shared.replica.state

@@ -99,7 +99,7 @@ class AddressBook:
         return True
 
     def remove(self, address: Address) -> None:
-        """Remove an address that has turned out to be this node's own."""
+        """Remove an address that has turned out to be this node's own, or another car park's."""
         self._keep({name: e for name, e in self._entries.items() if e.address != address})
 
     def tick(self) -> None:

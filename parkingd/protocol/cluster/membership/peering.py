@@ -3,7 +3,7 @@
 Every candidate address gets hellos until a node responds (`candidates`). The reply makes that node
 a member, and so does an incoming hello. Both are checked in the same way: for this node's own echo,
 a name that a live process holds (`name_conflicts`), a duplicate replica id, a stale incarnation,
-another lot, and a version that is too old (`outdated_nodes`).
+another car park (`other_car_parks`), and a version that is too old (`outdated_nodes`).
 """
 
 from typing import Final, Protocol
@@ -21,6 +21,7 @@ from parkingd.protocol.cluster.membership.address_scope import host_seen_from_he
 from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.cluster.membership.connection_reversal import REDIAL_MS, ConnectionReversal
 from parkingd.protocol.cluster.membership.first_contact import FirstContact
+from parkingd.protocol.cluster.membership.other_car_parks import OtherCarParks
 from parkingd.protocol.cluster.membership.outdated_nodes import OutdatedNodes
 from parkingd.protocol.cluster.membership.search_warnings import SearchWarnings
 from parkingd.protocol.context.node_context import NodeContext, from_wire
@@ -62,6 +63,9 @@ class PeeringListener(Protocol):
     def on_member_joined(self, member: Member, now: Now) -> None:
         """This member is new, has returned, or has changed its lot."""
 
+    def on_member_dismissed(self, member: Member) -> None:
+        """This member has turned out to belong to another car park."""
+
     def awaits_reply(self, name: str) -> bool:
         """Whether this node needs a hello reply from this member."""
 
@@ -80,6 +84,7 @@ class Peering:
         self.connection_reversal = ConnectionReversal(shared, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
         self.outdated = OutdatedNodes(shared, self.table)
+        self.other_car_parks = OtherCarParks(shared, self.table)
         self._shared_ids: set[ReplicaId] = set()
         """The replica ids that this node has seen on two machines: see `Hello.is_id_shared`."""
         self.first_contact = FirstContact(shared, self.book, self.table)
@@ -98,6 +103,7 @@ class Peering:
         self.name_conflicts.tick(now)
         self.connection_reversal.tick(now)
         self.outdated.tick(now)
+        self.other_car_parks.tick(now)
         self.book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
@@ -202,6 +208,7 @@ class Peering:
             self.name_conflicts.uptime_ms(now),
             self.name_conflicts.is_welcomed,
             unconfirmed=shared.replica.saved_values[META_UNCONFIRMED] or None,
+            equipped_lot=self.other_car_parks.equipped_lot(),
         )
 
     # --- hellos --------------------------------------------------------------------------
@@ -215,6 +222,10 @@ class Peering:
         address = _address_of(sender.link, hello)
         if hello.level < LEVEL_MIN:
             self.outdated.refuse(sender, hello, address, now)
+            return
+        is_other_car_park = self.other_car_parks.is_other(hello)
+        if is_other_car_park and not self.other_car_parks.is_permitted(address, now):
+            self._refuse_other_car_park(sender, hello, address, now)
             return
         if sender.name == shared.settings.name:
             self._on_own_name(sender, hello, address, now)
@@ -238,15 +249,41 @@ class Peering:
             return
         self._note_shared_id(sender, hello, address, holder)
         self._listener.on_hello(sender, hello, now)
+        self._respond(sender, hello, address, now)
+        self._admit(sender, hello, now)
+        if is_other_car_park:
+            self.send_hello(address, now)  # Only this hello names the sender's lot.
+        self._warnings.tick(now)
+
+    def _respond(self, sender: Sender, hello: Hello, address: Address, now: Now) -> None:
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
-            is_unsure = not self.name_conflicts.is_welcomed or sender.name in shared.name_refusals
+            is_unsure = (
+                not self.name_conflicts.is_welcomed or sender.name in self._shared.name_refusals
+            )
             if is_unsure or self._listener.awaits_reply(sender.name):
                 self.send_hello(address, now)  # Only a reply shows that the sender admits us.
         elif not hello.answer and hello.last_announced is None:
             self.send_hello(address, now)  # See `greet_stranger`.
-        self._admit(sender, hello, now)
-        self._warnings.tick(now)
+
+    def permit_merge(self, address: Address, now: Now) -> None:
+        """Greet the node at this address, and admit it even if it has another car park."""
+        self.other_car_parks.permit(address, now)
+        self.send_hello(address, now)
+
+    def _refuse_other_car_park(
+        self, sender: Sender, hello: Hello, address: Address, now: Now
+    ) -> None:
+        member = self._shared.members.get(sender.name)
+        if member is not None and _is_same_process(member, sender, hello):
+            # It was admitted while it was blank, and has joined the other car park.
+            self._listener.on_member_dismissed(member)
+            member.process = 0  # Unlike a process that has left, this one may be admitted again.
+            self.book.remove(member.address)
+            self._shared.outbox.outgoing.append(Disconnect(member.address, member.pub_port))
+        self.other_car_parks.refuse(sender, address, now)
+        if isinstance(sender.link, Route):
+            self._answer(sender, sender.link, hello, now)  # The sender then warns too.
 
     def _note_shared_id(
         self, sender: Sender, hello: Hello, address: Address, holder: Member | None
@@ -394,6 +431,7 @@ class Peering:
             shared.outbox.notice(
                 Level.INFO, "member_found", member=sender.name, address=str(address)
             )
+        member.equipped_lot = hello.equipped_lot
         own_seq = from_wire(hello.context).highest(member.replica)
         member.announced_seq = max(member.announced_seq, own_seq)
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))

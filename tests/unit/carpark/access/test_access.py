@@ -97,7 +97,7 @@ def test_the_later_of_two_new_passwords_wins_but_not_against_a_removal(is_remove
     assert secrets == ([] if is_removed else ["at b", "at b"])
 
 
-def test_a_merge_keeps_the_removals_of_both_records_and_names_what_it_brings() -> None:
+def test_a_merge_keeps_the_removals_of_both_records() -> None:
     stage = Stage()
     a, b = stage.box("a", 1).start(), stage.box("b", 2).start()
     stage.pass_ms(6_000)
@@ -109,9 +109,6 @@ def test_a_merge_keeps_the_removals_of_both_records_and_names_what_it_brings() -
     stage.pass_ms(6_000)
     assert a.node.lot == b.node.lot
     assert not any(map(accepts, (a, b)))
-    assert warns(a, WarningKind.ACCESS_MERGED, names="anna")
-    remove(a, asks.RemoveUser("anna"))
-    assert not warns(a, WarningKind.ACCESS_MERGED)
 
 
 def restored(admission: str) -> tuple[Box, Box]:
