@@ -70,8 +70,9 @@ def test_both_versions_decide_alike_and_entries_overlap_once_both_are_new(
         error = gary.ctl("list", "add", plate, "--group", "guests", "--until", "1d").error
         assert (error["code"], "members forget larry" in error["reason"]) == ("old_member", True)
     assert sync_bookings(gary, "SEA111", "BAD333", "GST555").count("is clipped") == 2
-    await_equal_replicas()
-    assert admitted(gary) == admitted(larry) == ["SEA111", "NEW444", "GST555"]
+    for node in (gary, larry):
+        await_equal_replicas()  # Otherwise a car of the other node's turn may still be inside.
+        assert admitted(node) == ["SEA111", "NEW444", "GST555"]
     assert shown_by_old_ctl(previous, gary, "TMP222") == shown_by_old_ctl(previous, larry, "TMP222")
     assert "GST555 is cancelled" in sync_bookings(gary, "SEA111", "BAD333")
 
