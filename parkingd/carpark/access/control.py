@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.carpark.access.audit_lines import ActionAudit
+from parkingd.carpark.access.carried_removals import CarriedRemovals
 from parkingd.carpark.access.changes import AccessChanges
 from parkingd.carpark.access.confirmation import CredentialConfirmation
 from parkingd.carpark.access.revocations import Revocations
@@ -39,6 +40,7 @@ class AccessControl:
         self.changes = AccessChanges(shared, self.confirmation)
         self.revocations = Revocations(shared, replication)
         self.actions = ActionAudit(shared, may_mint)
+        self._carried = CarriedRemovals(shared, may_mint)
         self._current: tuple[object, Access] = (None, NO_ACCESS)
         """A cache: its inputs, and the result of `current`."""
         self._fetch_ms, self._fetch_pause_ms = 0, FETCH_MS
@@ -54,12 +56,13 @@ class AccessControl:
         inputs = (metadata, metadata.access_changed, is_confirmed)
         cached_inputs, access = self._current
         if inputs != cached_inputs:
-            access = Access(metadata.access, is_confirmed=is_confirmed)
+            access = Access(self._carried.applied_to(metadata.access), is_confirmed=is_confirmed)
             self._current = (inputs, access)
         return access
 
     def housekeep(self, now: Now) -> None:
         """Do the work that can wait for a second."""
+        self._carried.tick(now)
         self.confirmation.tick(now)
         self.actions.tick(now)
         if now.mono_ms >= self._fetch_ms and self.current().lacks_secrets:

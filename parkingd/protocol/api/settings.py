@@ -40,6 +40,8 @@ class NodeSettings:
     """The data of this node does not outlive it. Other nodes stop waiting for it after a while."""
     is_invited: bool = False
     """The node was started with an invitation."""
+    must_join: bool = False
+    """The node never founds a lot, because its machine has the record of one under another name."""
     port: int = 0
     """The port of the bound ROUTER socket. Hellos announce it to other nodes."""
     pub_port: int = 0

@@ -70,6 +70,10 @@ META_MODES_REPORTED = "modes_reported"
 """The time up to which changes of modes have their journal lines: see `queries.mode_monitor`."""
 META_UNCONFIRMED = "unconfirmed"
 """The id of a lot that was restored from a backup: see `access.confirmation`."""
+META_CARRIED = "carried_removals"
+"""The removals that a restore has taken from the replaced database: see `carried_removals`."""
+META_MUST_JOIN = "must_join"
+"""Not empty while a restore has left this node to copy the record of a member: see `founding`."""
 
 INTENDED_TIMES_MAX = 1_000
 """How many intended times are saved. After a restart, clock repair gives the other events the times
@@ -96,6 +100,8 @@ OPAQUE_KEYS = (
     META_ABSENCES,
     META_CORRECTIONS,
     META_MODES_REPORTED,
+    META_CARRIED,
+    META_MUST_JOIN,
 )
 """The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
 other values are saved with the next commit that happens anyway."""
@@ -112,7 +118,17 @@ def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
         for origin, upto, _ in unpack_context_untrusted(meta[META_FLOORS]):
             log.raise_floor(origin, upto)
     if META_LOT_METADATA in meta:
-        state.join_metadata(unpack_metadata_untrusted(unframed(meta[META_LOT_METADATA])))
+        state.join_metadata(unpack_registers(meta[META_LOT_METADATA]))
+
+
+def pack_registers(events: Iterable[Event]) -> bytes:
+    """Pack events of the lot metadata."""
+    return framed(pack_metadata(events))
+
+
+def unpack_registers(packed: bytes) -> list[Event]:
+    """The inverse of `pack_registers` and of `PackedLot.pack`. Raises WireError."""
+    return unpack_metadata_untrusted(unframed(packed))
 
 
 def pack_held(context: CausalContext) -> bytes:
@@ -144,7 +160,7 @@ class PackedLot:
         packed = dict[Key, tuple[Event, bytes]]()
         for key, event in record.events.items():
             cached, part = before.get(key, (None, b""))
-            packed[key] = event, part if cached is event else framed(pack_metadata([event]))
+            packed[key] = event, part if cached is event else pack_registers([event])
         self._packed = packed
         return b"".join([part for _, part in packed.values()])
 

@@ -14,6 +14,7 @@ its own, and then repairs the other nodes. In the mode `strong`, the log in etcd
 from typing import Final
 
 from parkingd.core.lot.agreed_log import AGREED_NAME
+from parkingd.core.lot.metadata import founder_of
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import StorageDamaged, StorageRebuilt
@@ -56,6 +57,8 @@ class DamageRepair:
             not shared.replica.state.context.replicas()
         )
         """Nothing was readable, so this node joins like a new one, if it finds a member."""
+        self._is_lost = shared.replica.was_lost
+        """The database was missing, and this node has yet to join or found a lot."""
         has_donor = replay.is_running or self._donors()
         if self._has_lost_all or (shared.replica.is_incomplete and not has_donor):
             shared.warn(WarningKind.RECORD_INCOMPLETE.of())
@@ -102,6 +105,9 @@ class DamageRepair:
         """Request a repair from the next reachable member that may have the lost records, if the
         state is incomplete."""
         shared = self._shared
+        if self._is_lost and shared.has_lot:
+            self._is_lost = False
+            self._warn_if_founder()
         if self._has_lost_all and shared.peers_in_lot():
             self._has_lost_all = False
             self._finish()
@@ -127,6 +133,13 @@ class DamageRepair:
                 member, now, Repair.BOTH_DAMAGED if is_collector else Repair.DAMAGED
             )
             self._repair = self._snapshots.receiving
+
+    def _warn_if_founder(self) -> None:
+        """Warn if this node has replaced its lost record with a new lot. The warning ends when that
+        lot merges into an older one."""
+        shared, lot = self._shared, self._shared.lot
+        if lot is not None and founder_of(lot) == shared.replica_id:
+            shared.warn(WarningKind.RECORD_INCOMPLETE.of(), lambda _: shared.lot != lot)
 
     def _collector(self) -> str | None:
         """The node that collects the records of all others, if every member that could repair this

@@ -67,6 +67,9 @@ STORE_ASIDE: Final = "damaged_file"
 """Keys in ``store`` of a rebuilt database until its first start: what was found, and where the
 damaged file is."""
 
+_PROVENANCE: Final = ("replica", "fingerprint", "incarnation")
+"""The keys in ``store`` that tell a node's own database from a backup or a copy."""
+
 ROWS_WAITING_MAX: Final = 256
 """Rows of the history that are copied with one statement."""
 
@@ -81,8 +84,10 @@ def rebuild_at_start(path: Path, damage: str) -> None:
         if batch is not None:
             database.apply(batch)
         database.commit()
-        own = {STORE_DAMAGE: damage, STORE_ASIDE: aside.name}
-        journal = dict[str, str](rows["store"]).get(STORE_JOURNAL, "")
+        readable = dict[str, str](rows["store"])
+        own = {key: readable[key] for key in _PROVENANCE if key in readable}
+        own |= {STORE_DAMAGE: damage, STORE_ASIDE: aside.name}
+        journal = readable.get(STORE_JOURNAL, "")
         if journal.isalnum():
             own[STORE_JOURNAL] = journal
         database.replace_own(own)

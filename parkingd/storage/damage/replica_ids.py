@@ -97,6 +97,8 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         warnings.append(WarningKind.DATABASE_DAMAGED.of(reason=own[STORE_DAMAGE], file=aside))
     reason = _reason_for_new_id(own, data_dir)
     identity = data_dir.identity
+    is_lost = identity is not None and not own
+    is_restored = "renewed" not in own and _sign_of_copy(own, data_dir) is not None
     is_id_old = identity is not None and reason is None
     if identity is None or reason is not None:
         if reason is not None:
@@ -104,7 +106,6 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         identity = data_dir.renew_identity(wall_ms)
     journal = own.get(STORE_JOURNAL) or new_journal_name()
     incarnation = max(wall_ms, _incarnation(own) + 1, data_dir.incarnation + 1)
-    is_restored = reason is not None and not own.keys() & {STORE_DAMAGE, "renewed"}
     lot = contents.meta.get(META_LOT)
     # A backup is made while its node runs, so it would look like the disk after a power cut.
     mark = {META_UNCONFIRMED: lot, META_RUNNING: b""} if is_restored and lot else {}
@@ -124,6 +125,7 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         replica=identity.replica,
         incarnation=incarnation,
         fresh=not (contents.runs or contents.records or contents.requests or contents.meta),
+        is_lost=is_lost,
         is_id_old=is_id_old,
         is_verified=STORE_CHECKSUM in own,
         runs=contents.runs,
@@ -143,13 +145,18 @@ def _incarnation(own: dict[str, str]) -> int:
 
 def _reason_for_new_id(own: dict[str, str], data_dir: DataDir) -> str | None:
     """Why the replica id in the identity file must not be used again; None if it may be used."""
-    identity = data_dir.identity
     if not own:
-        return None if identity is None else "the database is missing"
+        return None if data_dir.identity is None else "the database is missing"
     if STORE_DAMAGE in own:
         return "the database was damaged"
     if "renewed" in own:
         return own["renewed"]
+    return _sign_of_copy(own, data_dir)
+
+
+def _sign_of_copy(own: dict[str, str], data_dir: DataDir) -> str | None:
+    """Why the database may not be the one that this node has used last; None if it is that one."""
+    identity = data_dir.identity
     if identity is None:
         return "the identity file is missing or damaged"
     if own.get("replica") != replica_hex(identity.replica) or (

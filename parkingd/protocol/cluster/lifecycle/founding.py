@@ -3,7 +3,8 @@
 A node without a lot waits until its sockets are bound and every discovery source has finished its
 first round, then a little longer. If it finds a lot, it joins it. Otherwise the node with the
 lowest replica id, among the connected nodes without a lot, founds one. The search ends early if a
-waiting request would otherwise time out.
+waiting request would otherwise time out. A node that knows of an existing lot, as after a restore on
+another member, searches until it finds it.
 
 Two lots merge like the two sides of a healed partition: no node stops, no replica id changes, and
 no event is recorded again. Both sides continue under the smaller lot id, which is the older one.
@@ -23,6 +24,7 @@ from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.replica.saved_values import META_MUST_JOIN
 from parkingd.protocol.wire.messages import Address, Hello, Sender
 
 HANDSHAKE_WAIT_FACTOR = 2
@@ -122,7 +124,9 @@ class Founding:
         the state of the lot that this node has joined. Also create the join event of a new replica
         id. ``deadlines_ms``: the deadlines of the waiting requests."""
         shared = self._shared
-        if shared.is_strong:
+        if shared.has_lot:
+            shared.replica.saved_values[META_MUST_JOIN] = b""
+        if shared.is_strong or self._must_join:
             if shared.lot is not None:
                 self._mint_join(now)
             return
@@ -140,6 +144,11 @@ class Founding:
         # With a name conflict, this node may have to exit.
         if not shared.has_name_conflict and self._is_search_over(deadlines_ms, now):
             self._found(now)
+
+    @property
+    def _must_join(self) -> bool:
+        shared = self._shared
+        return shared.settings.must_join or bool(shared.replica.saved_values[META_MUST_JOIN])
 
     def _is_search_over(self, deadlines_ms: Iterable[int], now: Now) -> bool:
         if self._ready_ms is None:
