@@ -48,7 +48,7 @@ from parkingd.peers.secrets.invitation import Invitation
 from parkingd.protocol.api.settings import ADMISSION_MODES, LOCAL
 from parkingd.protocol.values.limits import GATES_MAX, NAME_LENGTH_MAX, SPACES_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
-from parkingd.storage.disk.data_dir import sibling_names, state_home, stored_name
+from parkingd.storage.disk.data_dir import state_home, stored_name
 from parkingd.system.rundir import control_socket_path, default_runtime_dir
 from parkingd.system.text_files import trimmed
 
@@ -219,8 +219,6 @@ def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...
     cookie, cookie_file = _cookie(settings)
     thresholds = _thresholds(settings)
     used_dir = None if ephemeral else data_dir or _default_data_dir(settings, cluster, name)
-    if used_dir is not None and data_dir is None and settings.get("name") is None:
-        warnings += _renamed_host(used_dir, name)
     return Config(
         name=name,
         cluster=cluster,
@@ -383,17 +381,6 @@ def _cookie(settings: Settings) -> tuple[str | None, Path | None]:
             "set PARKINGD_COOKIE or give --cookie-file",
         )
     return None, None
-
-
-def _renamed_host(data_dir: Path, name: str) -> tuple[str, ...]:
-    """A warning if this node has no data directory but one exists under another node name."""
-    others = [] if data_dir.exists() else sibling_names(data_dir)
-    if not others:
-        return ()
-    return (
-        f"{name} (the host name) is a new node; this machine has the record of "
-        f"{', '.join(others)} in {data_dir.parent}: give --name to keep using it",
-    )
 
 
 def _backup_dir(settings: Settings, ephemeral: bool) -> Path | None:

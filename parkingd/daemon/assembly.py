@@ -13,6 +13,7 @@ from parkingd.config.urls import Port, Urls
 from parkingd.core.lot.metadata import FOUNDING_KEYS
 from parkingd.core.lot.registers import STRONG, Thresholds
 from parkingd.core.time.ids import ReplicaId, replica_hex
+from parkingd.daemon.missing_record import earlier_names
 from parkingd.peers.discovery.addresses import LOOPBACK, OwnNetwork
 from parkingd.peers.discovery.local import AddressFile, LocalSource
 from parkingd.peers.discovery.search import Source
@@ -81,6 +82,7 @@ def node_settings(config: Config, port: int, pub_port: int) -> NodeSettings:
         thresholds=config.thresholds,
         has_cameras=any(not it.format.is_loop for it in config.cameras),
         ephemeral=config.ephemeral,
+        must_join=bool(earlier_names(config)),
         is_invited=config.join is not None,
         journal_ms=config.journal_days * DAY_MS,
         port=port,

@@ -26,6 +26,7 @@ from parkingd.core.lot.access import Access
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.lot.registers import STRONG
 from parkingd.daemon.credentials import Credentials, load_credentials
+from parkingd.daemon.missing_record import check_missing_record
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import Camera
 from parkingd.formats.cameras.registry import CameraRegistry
@@ -59,6 +60,7 @@ def check_machine(config: Config, files: CredentialFiles | None = None) -> Prefl
     """Check the addresses, files and directories that a start needs. The credential files
     are added to ``files``."""
     check_runtime_dir(config.control_path)
+    warnings = check_missing_record(config)
     cookie = preview_cookie(cookie_sources(config), config.join)
     if config.office is not None:
         _check_office(cookie)
@@ -72,7 +74,7 @@ def check_machine(config: Config, files: CredentialFiles | None = None) -> Prefl
         cookie,
         credentials,
         faults=(*network_faults(config), *_cameras_without_api(config), *_missing_programs(config)),
-        warnings=(*network_warnings(config), *camera_warnings(config, config.cameras)),
+        warnings=(*warnings, *network_warnings(config), *camera_warnings(config, config.cameras)),
     )
 
 

@@ -29,6 +29,7 @@ from parkingd.errors import LocalError
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.system.clock import read_now
 from parkingd.system.descriptors import raise_descriptor_limit
+from parkingd.system.mounts import missing_mount
 from parkingd.system.rundir import ControlLock
 from parkingd.system.sdnotify import SOCKET_VARIABLE, ServiceManager
 
@@ -70,8 +71,6 @@ TRANSIENT_SQLITE: Final = frozenset(
     )
 )
 
-FSTAB: Final = Path("/etc/fstab")
-
 _log = logging.getLogger("parkingd")
 
 
@@ -108,16 +107,7 @@ def is_transient(error: BaseException | None, transient: frozenset[int] = TRANSI
 
 
 def _is_below_missing_mount(filename: object) -> bool:
-    """Whether this path is on a file system that is listed in ``/etc/fstab`` but not mounted."""
-    if not isinstance(filename, str | Path):
-        return False
-    try:
-        entries = [line.split() for line in FSTAB.read_text().splitlines()]
-    except OSError, ValueError:
-        return False
-    mounts = {entry[1] for entry in entries if len(entry) > 1 and not entry[0].startswith("#")}
-    path = Path(filename).absolute()
-    return any(str(each) in mounts and not each.is_mount() for each in (path, *path.parents))
+    return isinstance(filename, str | Path) and missing_mount(Path(filename)) is not None
 
 
 async def _wait_for_retry(config: Config, reason: str, hint: str) -> bool:

@@ -522,15 +522,3 @@ def test_the_name_stored_in_a_data_directory_overrides_the_host_name(tmp_path: P
     assert load({"data_dir": str(path)}, host_name="lane-9").name == "gary"
     assert load({"data_dir": str(path), "name": "diane"}).name == "diane"
     assert load({"data_dir": str(tmp_path / "new")}, host_name="lane-9").name == "lane-9"
-
-
-def test_a_changed_host_name_warns_about_the_old_data_directory(tmp_path: Path):
-    base = {"HOME": str(tmp_path)}
-    state = tmp_path / ".local/state/parkingd/default"
-    make_data_dir(state / "localhost", "localhost")
-    (warning,) = load(base=base, host_name="lane-1").warnings
-    assert "localhost" in warning
-    assert str(state) in warning
-    assert load(base=base, host_name="localhost").warnings == ()
-    assert load({"name": "lane-1"}, base=base).warnings == ()
-    assert load({"ephemeral": True}, base=base).warnings == ()

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 import zmq
 
-from parkingd.daemon import startup
 from parkingd.daemon.startup import TRANSIENT_AT_BOOT, is_transient
 from parkingd.errors import ConfigError, LocalError, StorageError
 
@@ -67,7 +66,7 @@ def test_a_directory_on_an_unmounted_disk_is_transient(
 ) -> None:
     table = tmp_path / "fstab"
     table.write_text(f"# disks\n/dev/sdz1 {tmp_path}/card ext4 defaults 0 2\n")
-    monkeypatch.setattr(startup, "FSTAB", table)
+    monkeypatch.setattr("parkingd.system.mounts.FSTAB", table)
     denied = PermissionError(errno.EACCES, "denied", str(tmp_path / "card/parkingd"))
     assert is_transient(caused_by(denied))
     elsewhere = PermissionError(errno.EACCES, "denied", str(tmp_path / "other/parkingd"))

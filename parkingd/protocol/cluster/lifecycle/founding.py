@@ -3,8 +3,8 @@
 A node without a lot waits until its sockets are bound and every discovery source has finished its
 first round, then a little longer. If it finds a lot, it joins it. Otherwise the node with the
 lowest replica id, among the connected nodes without a lot, founds one. The search ends early if a
-waiting request would otherwise time out. A node that knows of an existing lot, as after a restore on
-another member, searches until it finds it.
+waiting request would otherwise time out. A node that knows of an existing lot, as after a restore
+on another member, searches until it finds it.
 
 Two lots merge like the two sides of a healed partition: no node stops, no replica id changes, and
 no event is recorded again. Both sides continue under the smaller lot id, which is the older one.
