@@ -18,16 +18,18 @@ EXIT_SIGNALS: Final = (signal.SIGINT, *TERMINATION_SIGNALS)
 
 
 @contextmanager
-def exit_on_termination() -> Iterator[None]:
+def exit_on_termination(*, unless_ignored: bool = False) -> Iterator[None]:
     """Make SIGTERM and SIGHUP raise SystemExit in the block, as SIGINT raises KeyboardInterrupt.
 
     The previous handlers return afterwards, unless the block has installed its own. Blocks may
     overlap and end in any order. A block outside the main thread has no effect.
+    ``unless_ignored``: a signal that is ignored, as under ``nohup``, stays so.
     """
     handler = _ExitHandler()
     try:
-        for number in handler.previous:
-            signal.signal(number, handler)
+        for number, previous in handler.previous.items():
+            if not (unless_ignored and previous is signal.SIG_IGN):
+                signal.signal(number, handler)
         yield
     finally:
         handler.has_ended = True

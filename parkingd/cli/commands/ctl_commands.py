@@ -294,9 +294,12 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Tro
 
 def _backup(session: Session) -> int:
     from parkingd.client.operations.backup import save_backup, unwritten, write_backup
+    from parkingd.system.exit_signals import exit_on_termination
 
     if session.args.file != "-":
-        return session.emit(save_backup(session.call_batch, Path(session.args.file).absolute()))
+        with exit_on_termination(unless_ignored=True):  # The exception removes the unfinished file.
+            saved = save_backup(session.call_batch, Path(session.args.file).absolute())
+        return session.emit(saved)
     if session.out.isatty():
         raise UsageError("a backup is not written to a terminal", "redirect it, or give a file")
     try:

@@ -191,6 +191,13 @@ def test_the_last_of_overlapping_clusters_restores_the_handlers(order):
     assert handlers() == before
 
 
+def test_a_block_can_leave_an_ignored_signal_alone():
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    with exit_on_termination(unless_ignored=True):
+        assert signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
+        assert callable(signal.getsignal(signal.SIGTERM))
+
+
 def test_a_handler_that_the_caller_installs_inside_the_block_stays():
     hangup = signal.getsignal(signal.SIGHUP)
     with LocalCluster():

@@ -92,3 +92,10 @@ def test_a_file_is_synced_after_each_step(tmp_path, monkeypatch):
             writer.write(bytes(STEP_BYTES // 2))
         writer.sync()
     assert sizes == [STEP_BYTES, 2 * STEP_BYTES, 5 * STEP_BYTES // 2]
+
+
+def test_a_copy_needs_no_shared_memory_file(tmp_path):
+    (tmp_path / "copy.db-shm").mkdir()  # As on a file system without a shared mmap, it is unusable.
+    with closing(Database.open(tmp_path / "parkingd.db")) as database:
+        database.copy_to(tmp_path / "copy.db", lambda: None)
+    assert (tmp_path / "copy.db").read_bytes()[18:20] == b"\1\1"  # A single file, without a WAL.
