@@ -74,10 +74,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
     config: Config | None = None
     is_service = str(SERVICE_CONFIG) in arguments
     try:
-        if arguments and arguments[0] in ("install", "uninstall"):
-            from parkingd.cli.install import command
-
-            return command.main(arguments[0], arguments[1:])
+        if arguments and arguments[0] in ("install", "uninstall", "restore"):
+            return _run_command(arguments[0], arguments[1:])
         given = parse_flags(arguments)
         if given.help:
             return _print(as_text(help_page()))
@@ -106,6 +104,13 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         return EXIT_INTERRUPTED
     except Exception as error:  # noqa: BLE001 - the outermost frame: a bug ends here, in one line
         return _report_bug(error, config)
+
+
+def _run_command(name: str, words: Sequence[str]) -> int:
+    from parkingd.cli import restore
+    from parkingd.cli.install import command
+
+    return restore.main(words) if name == "restore" else command.main(name, words)
 
 
 def _means_service(given: argparse.Namespace) -> bool:

@@ -36,8 +36,8 @@ EXAMPLES: Final = (
     ),
 )
 NOTES: Final = """\
-Control a running node with parkingd-ctl. `parkingd install` and
-`parkingd uninstall` each have their own --help.
+Control a running node with parkingd-ctl. `parkingd install`,
+`parkingd uninstall` and `parkingd restore` each have their own --help.
 
 Every setting is optional. A flag overrides its environment variable, and the
 variable overrides the TOML file of --config.

@@ -41,7 +41,7 @@ _COMMANDS: Final = {
     "stats statistics": f"`{PROGRAM} report` counts cars by hour, day or month",
     "config get": f"`{PROGRAM} settings` shows those of the car park; see parkingd --print-config",
     "connect": f"`{PROGRAM} join HOST` connects this node to another one",
-    "restore": "for a service, run `parkingd install --restore FILE`; see docs/operate/backup.md",
+    "restore": "run `parkingd restore FILE`; see docs/operate/backup.md",
 }
 _SETTINGS: Final = {
     "free cars occupied occupancy taken": _COUNT,

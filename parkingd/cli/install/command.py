@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.cli.grammar.daemon_flags import add_settings, given_flags
+from parkingd.cli.grammar.restore_flags import add_accept, restore_parser
 from parkingd.cli.install.installation import Installation
 from parkingd.cli.install.machine import LOCK, require_systemd
 from parkingd.cli.install.program import announce
@@ -82,9 +83,10 @@ def install_parser() -> FlagParser:
     parser.add_argument(
         "--restore",
         metavar="FILE",
-        help="Start from this backup, and set the present database aside. On a blank machine, "
-        "also give --cookie-file. Another car park's backup is refused while a member runs.",
+        help="Start from this backup, as `parkingd restore` does. On a blank machine, also give "
+        "--cookie-file.",
     )
+    add_accept(parser)
     parser.add_argument(
         FILE_FLAG,
         metavar="FILE",
@@ -115,11 +117,16 @@ def uninstall_parser() -> FlagParser:
     return parser
 
 
-PARSERS: Final = {"install": install_parser, "uninstall": uninstall_parser}
+PARSERS: Final = {
+    "install": install_parser,
+    "uninstall": uninstall_parser,
+    "restore": restore_parser,
+}
+"""The commands of `parkingd`. `cli.restore` runs the last one."""
 
 
 def main(command: str, words: Sequence[str]) -> int:
-    """Run a command of `PARSERS`, and return its exit status. Raises a LocalError."""
+    """Run `install` or `uninstall`, and return its exit status. Raises a LocalError."""
     hide_values("--cookie", "--join")
     if list(words) == [_PIPED]:
         request = Request(*json.load(sys.stdin))
@@ -171,7 +178,11 @@ def _request(given: argparse.Namespace) -> Request:
     file = given.config and _absolute(given.config)
     dirs = [str(it) for it in runtime_dirs]
     restore = None if given.restore is None else _absolute(given.restore)
-    return Request(flags, file, given.address, given.dry_run, uid, environ, dirs, restore)
+    if given.accept and restore is None:
+        raise UsageError("--accept has no effect without --restore", "leave it out")
+    return Request(
+        flags, file, given.address, given.dry_run, uid, environ, dirs, restore, given.accept
+    )
 
 
 def _joining(text: str) -> Flags:

@@ -18,17 +18,14 @@ from parkingd.daemon.version_check import collect_hellos
 from parkingd.errors import ConfigError
 from parkingd.protocol.context.node_context import from_wire
 from parkingd.protocol.wire.messages import Address, Hello
-from parkingd.storage.state.stored_lot import stored_addresses, stored_lot
+from parkingd.storage.restore.checked_backup import CheckedBackup
+from parkingd.storage.state.stored_lot import stored_addresses
 
 
-def refuse_other_car_park(file: Path, restored: Path, settings: Settings) -> None:
-    """Raise ConfigError if a node of another lot answers. ``restored``: the folder with the
-    verified copy of the backup ``file``."""
-    name = settings.config.name
-    lot = stored_lot(restored, cluster=settings.config.cluster, name=name)
-    if lot is None:
-        return
-    known = [*stored_addresses(DATA), *stored_addresses(restored)]
+def refuse_other_car_park(backup: CheckedBackup, settings: Settings) -> None:
+    """Raise ConfigError if a node of another lot answers."""
+    name, file, lot = settings.config.name, backup.file, backup.lot
+    known = [*stored_addresses(DATA), *stored_addresses(backup.copy.parent)]
     # Local discovery does not read the runtime directory of another user.
     if (replaced := settings.replaced) and (own := address_file(replaced.socket)):
         known.append(Address(own.host, own.port))

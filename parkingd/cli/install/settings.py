@@ -116,10 +116,9 @@ class Settings:
         return found
 
     def files(self) -> list[PathState]:
-        """The files in /etc/parkingd. A configuration that is unchanged keeps its comments."""
-        files = list(self._copies)
-        if not COOKIE.is_symlink():
-            files.append(PathState(COOKIE, f"{self._cookie}\n".encode(), PRIVATE))
+        """The files in /etc/parkingd. A configuration that is unchanged keeps its comments.
+        A link stays as it is: raises ConfigError if its target would have to change."""
+        files = [*self._copies, PathState(COOKIE, f"{self._cookie}\n".encode(), PRIVATE)]
         is_changed = self.values != self._old
         gains_only_backups = (
             is_changed and self.values == {"backup_dir": DEFAULT_BACKUPS} | self._old
@@ -129,7 +128,23 @@ class Settings:
             files.append(PathState(CONFIG, (line + decoded(CONFIG.read_bytes())).encode(), PRIVATE))
         elif is_changed or not CONFIG.exists():
             files.append(self.file({}))
-        return files
+        for link in (it for it in files if it.path.is_symlink()):
+            self._require_content(link)
+        return [it for it in files if not it.path.is_symlink()]
+
+    def _require_content(self, link: PathState) -> None:
+        assert isinstance(link.content, bytes)
+        if link.path.exists() and link.path.read_bytes().strip() == link.content.strip():
+            return
+        change = "change that file"
+        if link.path == CONFIG:
+            changed = {key: it for key, it in self.values.items() if it != self._old.get(key)}
+            lines = (f"`{key} = {toml_value(it)}`" for key, it in changed.items() if it is not None)
+            change = f"write {', '.join(lines) or 'the settings'} there"
+        raise ConfigError(
+            f"{link.path} is a link to {link.path.readlink()}; nothing was changed",
+            f"{change}, or remove the link, and run the command again",
+        )
 
     def file(self, changes: Mapping[str, object]) -> PathState:
         """The configuration file, with these values changed."""

@@ -6,7 +6,7 @@ its process. A stopped trial has left only its data directory.
 
 import os
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
@@ -36,6 +36,8 @@ class Request(NamedTuple):
     environ: dict[str, str]
     runtime_dirs: list[str]
     restore: str | None = None
+    accepted: Sequence[str] = ()
+    """The faults of the backup that the caller accepts."""
 
 
 @dataclass(frozen=True, slots=True)

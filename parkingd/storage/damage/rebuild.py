@@ -67,7 +67,7 @@ STORE_ASIDE: Final = "damaged_file"
 """Keys in ``store`` of a rebuilt database until its first start: what was found, and where the
 damaged file is."""
 
-_PROVENANCE: Final = ("replica", "fingerprint", "incarnation")
+_PROVENANCE: Final[tuple[str, ...]] = ("replica", "fingerprint", "incarnation")
 """The keys in ``store`` that tell a node's own database from a backup or a copy."""
 
 ROWS_WAITING_MAX: Final = 256
@@ -85,7 +85,7 @@ def rebuild_at_start(path: Path, damage: str) -> None:
             database.apply(batch)
         database.commit()
         readable = dict[str, str](rows["store"])
-        own = {key: readable[key] for key in _PROVENANCE if key in readable}
+        own = {key: it for key, it in readable.items() if key in _PROVENANCE}
         own |= {STORE_DAMAGE: damage, STORE_ASIDE: aside.name}
         journal = readable.get(STORE_JOURNAL, "")
         if journal.isalnum():

@@ -22,6 +22,9 @@ SPARE_BYTES: Final = 50_000_000
 NO_ROOM: Final = "no_room"
 """The code of the error for a backup that lacks space. The backup may succeed on another disk."""
 
+REPLACED: Final = "set-aside"
+"""The label of the databases that a restore has replaced. A restore keeps no other copy."""
+
 DAMAGED_FILES_MAX: Final = 3
 """Damaged databases that are kept. A failing card would otherwise fill itself with them."""
 
@@ -48,7 +51,7 @@ def recover_replacement(path: Path) -> None:
     """Finish or undo a replacement that was interrupted. The replacement is complete before the
     database is set aside."""
     successor = next_path(path)
-    if path.exists():
+    if os.path.lexists(path):
         remove_database(successor)
         return
     remove_database(path)
@@ -60,14 +63,14 @@ def recover_replacement(path: Path) -> None:
 def make_room_for_damaged(path: Path) -> Path:
     """Remove the oldest damaged databases, and return the name for the next one."""
     for number in _numbers(path, "corrupt")[: 1 - DAMAGED_FILES_MAX]:
-        remove_database(_aside(path, "corrupt", number))
+        remove_database(aside_path(path, "corrupt", number))
     return next_aside(path, "corrupt")
 
 
 def next_aside(path: Path, label: str) -> Path:
     """The name for the next database that is set aside under this label."""
     numbers = _numbers(path, label) if path.parent.exists() else []
-    return _aside(path, label, max(numbers, default=0) + 1)
+    return aside_path(path, label, max(numbers, default=0) + 1)
 
 
 def replace_damaged(path: Path, aside: Path) -> None:
@@ -88,10 +91,11 @@ def move_database(path: Path, target: Path) -> None:
 
 def set_aside_databases(path: Path, label: str) -> list[Path]:
     """The databases that were set aside under this label, oldest first."""
-    return [_aside(path, label, number) for number in _numbers(path, label)]
+    return [aside_path(path, label, number) for number in _numbers(path, label)]
 
 
-def _aside(path: Path, label: str, number: int) -> Path:
+def aside_path(path: Path, label: str, number: int) -> Path:
+    """The name of a database that is set aside under this label and number."""
     return path.with_name(f"{path.name}.{label}-{number}")
 
 

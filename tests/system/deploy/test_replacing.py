@@ -44,7 +44,8 @@ def test_the_backup_of_another_car_park_is_restored_only_when_no_member_runs() -
         cookie = one.shell(f"cat {ETC}/cookie")
         # The operator has deleted an earlier database, but not its WAL.
         one.shell(f"echo orphan > {DATA}/parkingd.db.set-aside-1-wal")
-        printed = one.parkingd(f"{with_cookie} --journal-days 77")
+        assert "--accept other-car-park" in one.parkingd(with_cookie, status=2)
+        printed = one.parkingd(f"{with_cookie} --journal-days 77 --accept other-car-park")
         one.shell(f"! grep -rx orphan {DATA}")
         assert one.plates() == {"OTHER1"}
         printed = go_back(one, printed)
@@ -84,3 +85,37 @@ def test_replaced_settings_and_cookies_are_kept_until_a_purge() -> None:
 
         machine.parkingd("uninstall --purge", stdin=f"{NAME}\n")
         assert machine.files().keys() - blank.keys() == {"srv/cookie", "srv/cut.toml"}
+
+
+def test_restore_acts_for_the_service_and_stops_it_only_for_a_good_file() -> None:
+    with blank_machine() as machine:
+        machine.parkingd(INSTALL)
+        machine.read("track", "SAVED1", 1)
+        machine.read("token", "add", "stolen", "lane")
+        machine.shell(f"{CTL} backup /srv/good.db; head -c -1 /srv/good.db > /srv/cut.db")
+        machine.read("track", "LATER1", 1)
+        machine.read("token", "remove", "stolen")
+        incarnation = machine.read("status")["incarnation"]
+        assert "--accept damaged" in machine.parkingd("restore /srv/cut.db", status=2)
+        assert f"{NAME} of cluster default" in machine.parkingd("restore /srv/good.db --dry-run")
+        assert machine.read("status")["incarnation"] == incarnation
+
+        machine.parkingd("restore /srv/good.db")
+        assert (machine.plates(), machine.read("tokens")["items"]) == ({"SAVED1"}, [])
+        machine.parkingd("restore --undo 1")
+        assert machine.plates() == {"SAVED1", "LATER1"}
+
+
+def test_a_linked_file_is_never_replaced() -> None:
+    with blank_machine() as machine:
+        machine.parkingd(INSTALL)
+        for name in ("parkingd.toml", "cookie"):
+            machine.shell(f"mv {ETC}/{name} /srv; ln -s /srv/{name} {ETC}")
+        machine.shell("umask 077; head -c 32 /dev/urandom | base64 > /srv/new")
+        before = machine.files("etc", "srv")
+        assert "write `journal_days = 90`" in machine.parkingd(
+            "install --journal-days 90", status=2
+        )
+        assert "is a link to" in machine.parkingd("install --cookie-file /srv/new", status=2)
+        machine.parkingd("install", "1.0.1")
+        assert machine.files("etc", "srv") == before

@@ -1,6 +1,7 @@
 """`parkingd-ctl backup` against a real daemon, and the check before a restore."""
 
 import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -52,6 +53,17 @@ def test_a_client_that_dies_leaves_no_copy(cluster: Cluster) -> None:
     client.close()
 
 
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_a_signal_leaves_no_unfinished_file(cluster: Cluster, number: int) -> None:
+    gary = start(cluster, "import time; current_store.require_space = lambda *_: time.sleep(60)")
+    (folder := cluster.root / "backups").mkdir()
+    words = [*CTL_COMMAND, "--control", f"ipc://{gary.control}", "backup", folder / "gary.db"]
+    with subprocess.Popen(words, preexec_fn=lambda: signal.signal(number, signal.SIG_DFL)) as ctl:
+        until(lambda: any(folder.iterdir()), "the backup has begun")
+        ctl.send_signal(number)
+    assert (ctl.returncode, list(folder.iterdir())) == (128 + number, [])
+
+
 def test_a_node_without_room_still_backs_up_to_another_folder(cluster: Cluster) -> None:
     gary = start(cluster, "current_store.CHECKPOINT_BYTES = 1 << 60")
     (folder := cluster.root / "other").mkdir()
@@ -60,10 +72,8 @@ def test_a_node_without_room_still_backs_up_to_another_folder(cluster: Cluster) 
     assert b"SAVED1" in file.read_bytes()
 
 
-def test_only_an_intact_backup_of_this_node_is_restored(cluster: Cluster) -> None:
+def test_only_an_intact_backup_is_restored(cluster: Cluster) -> None:
     start(cluster).read("backup", str(file := cluster.root / "gary.db"))
-    with pytest.raises(ConfigError, match="is a backup of gary"):
-        Restore(file, {"name": "diane"})
     good = file.read_bytes()
     newer, changed = good[:63] + b"\x7f" + good[64:], good.replace(b"SAVED1", b"SAVED2")
     for bad in (b"", b"plate,gate\n", good[: len(good) // 2], changed, newer):

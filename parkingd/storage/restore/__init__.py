@@ -1,0 +1,1 @@
+"""Checks a backup, and puts it in the place of a node's database."""
