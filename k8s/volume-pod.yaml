@@ -1,11 +1,10 @@
-# A temporary pod that opens the volume of one stopped node. operations.md fills in the image and
-# the claim, to restore a backup.
+# A temporary pod that opens the volume of one node. restore.sh fills in the words in capitals.
 apiVersion: v1
 kind: Pod
 metadata:
   name: parkingd-volume
-  namespace: parking
 spec:
+  nodeName: "MACHINE"
   automountServiceAccountToken: false
   restartPolicy: Never
   terminationGracePeriodSeconds: 1

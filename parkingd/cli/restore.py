@@ -83,7 +83,7 @@ def _restore(given: argparse.Namespace, folder: Path) -> None:
     if backup is not None:
         replacement.check_fit(backup, node, database)
     if given.dry_run:
-        print(f"The checks have passed for {node} in {data_dir}. Nothing was changed.")
+        print(f"The checks have passed for {node} in {data_dir}.")
         return
     with contextlib.closing(_locked(data_dir, node)), exit_signals_deferred():
         for left in set(data_dir.glob(f"{_SCRATCH}*")) - {folder}:  # That restore was killed.

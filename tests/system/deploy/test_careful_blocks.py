@@ -143,23 +143,19 @@ def test_the_nightly_import_removes_nothing_if_its_file_is_spoilt(shared: Clone)
 
 
 def test_a_restore_without_the_service_keeps_the_present_database(shared: Clone) -> None:
-    data = "~/.local/state/parkingd/default/lane-1"
-    shared.type(f"mkdir -p {data} ~/own; sudo parkingd-ctl backup ~/own/lane-1.db")
-    shared.type(
-        f"ln -s ~/.local ~/own/; cd {data}; echo db > parkingd.db; echo wal > parkingd.db-wal"
-    )
-    restore, present = f"HOME=~/own\n{RESTORE_BY_HAND}", f"cat {data}/parkingd.db*"
+    data = "~/own/.local/state/parkingd/default/lane-1"
+    shared.type(f"mkdir -p {data}; sudo parkingd-ctl backup ~/own/lane-1.db")
+    shared.type(f"cd {data}; echo db > parkingd.db; echo wal > parkingd.db-wal")
+    restore = f". .venv/bin/activate; HOME=~/own\n{RESTORE_BY_HAND}"
     for _ in shared.spoilt("~/own/lane-1.db"):
-        shared.type(restore, status=1)
-        assert shared.type(present) == "db\nwal\n"
-    shared.type(f"exec 9> {data}/lock; flock 9\n{restore}", status=1)
-    assert shared.type(present) == "db\nwal\n"
+        shared.type(restore, status=2)
+    shared.type(f"exec 9> {data}/lock; flock 9\n{restore}", status=2)
+    assert shared.type(f"cat {data}/parkingd.db*") == "db\nwal\n"
 
-    for _ in range(2):
-        shared.type(restore)
-        shared.type(f"{present} | cmp - ~/own/lane-1.db")
-    assert shared.type(f'cat "$(dirname {data}/set-aside-*/*-wal)"/*') == "db\nwal\n"
-    assert_private(shared, f"{data}/parkingd.db {data}/set-aside-* -maxdepth 0")
+    shared.type(restore)
+    shared.type(f"grep -q TICKET1 {data}/parkingd.db")
+    assert shared.type(f"cat {data}/parkingd.db.set-aside-1*") == "db\nwal\n"
+    assert_private(shared, f"{data}/parkingd.db")
 
 
 def test_a_new_car_park_gets_the_export_and_the_old_one_is_kept(shared: Clone) -> None:

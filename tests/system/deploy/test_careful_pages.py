@@ -6,9 +6,7 @@ blocks on a real cluster.
 
 import os
 import re
-import sqlite3
 import subprocess
-from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -16,19 +14,13 @@ import pytest
 from tests import ROOT
 from tests.system.deploy.engine import tool
 from tests.system.deploy.kubernetes import manual
-from tests.system.deploy.rendering import K8S
 
 STAND_IN = """#!/bin/sh
 set -f
 echo "$0" $* >> "$HOME/calls"
 [ "$(wc -l < "$HOME/calls")" != "$FAILING" ] || exit 1
 case "$*" in
-  *"pvc -o name") printf 'pvc/data-parkingd-%s\\n' 0 1 ;;
   *"pods -o name") printf 'pod/parkingd-%s\\n' 0 1 ;;
-  *"{.spec.replicas}"*) printf '%s parkingd:dev' "$(cat "$HOME/replicas")" ;;
-  *--replicas=*) echo "${5#*=}" > "$HOME/replicas" ;;
-  *"cat restored.db") cat parkingd-0.db ;;
-  "apply -f -") cat ;;
   *) echo "output of process $$" ;;
 esac
 """
@@ -43,30 +35,22 @@ BLOCKS = {
 DESTRUCTIVE = [
     name
     for name, block in BLOCKS.items()
-    if re.search(r"\b(delete|rm|mv|restore)\s|parkingd-ctl .* > ", block)
+    if re.search(r"\b(delete|rm|mv)\s|parkingd-ctl .* > ", block)
 ]
-(RESTORE,) = (block for block in BLOCKS.values() if "< parkingd-0.db" in block)
-(START_PODS,) = (block for block in BLOCKS.values() if "cat parkingd.replicas" in block)
 
 
 class Reader:
-    """A shell in a clone that has a backup, exports and cookies. The car park has five pods."""
+    """A shell in a clone that has a backup, exports and cookies."""
 
     def __init__(self, home: Path, shell: str) -> None:
         self.clone = home / "clone"
-        self.backup = self.clone / "parkingd-0.db"
-        self.replicas = home / "replicas"
         self._home = home
         self._shell = [tool(shell), *SHELLS[shell]]
         (self.clone / "k8s/overlays/minikube").mkdir(parents=True)
-        (self.clone / "k8s/volume-pod.yaml").symlink_to(K8S / "volume-pod.yaml")
-        for name in (*COOKIES, *EXPORTS):
+        for name in (*COOKIES, *EXPORTS, "parkingd-0.db"):
             (self.clone / name).write_text(f"the old {name}")
-        with closing(sqlite3.connect(self.backup)) as database:
-            database.execute("CREATE TABLE cars (plate)")
         for file in self.files():
             file.chmod(0o600)
-        self.replicas.write_text("5\n")
         for program in ("kubectl", "minikube", "helm", "docker", "git"):
             (home / program).write_text(STAND_IN)
             (home / program).chmod(0o755)
@@ -119,23 +103,6 @@ def test_a_backup_or_export_that_fails_leaves_the_last_one_in_place(reader: Read
         assert before.items() <= reader.files().items()
 
 
-@pytest.mark.parametrize("size", [None, 0, 20, 4096, -1])
-def test_a_missing_or_incomplete_backup_stops_no_pod(reader: Reader, size: int | None) -> None:
-    if size is None:
-        reader.backup.unlink()
-    else:
-        reader.backup.write_bytes(reader.backup.read_bytes()[:size])
-    assert reader.type(RESTORE) == []
-
-
-def test_a_repeated_restore_keeps_the_number_of_pods(reader: Reader) -> None:
-    reader.type(RESTORE, failing=8)
-    assert reader.replicas.read_text() == "0\n"
-    reader.type(RESTORE)
-    reader.type(START_PODS)
-    assert reader.replicas.read_text() == "5\n"
-
-
 def test_a_cookie_is_generated_only_if_it_is_missing_or_empty(reader: Reader) -> None:
     blocks = BLOCKS["README.md: Start 0"] + BLOCKS["operations.md: The image 0"]
     (reader.clone / COOKIES[0]).unlink()
@@ -153,7 +120,7 @@ def test_what_the_pages_write_is_private_and_ignored_by_git(reader: Reader) -> N
     reader.type("".join(it for it in BLOCKS.values() if " > " in it and "curl" not in it))
     files = reader.files()
     assert {reader.clone / name for name in (*COOKIES, *EXPORTS)} <= set(files)
-    assert [it for it in files if it.stat().st_mode & 0o077 and it.suffix != ".replicas"] == []
+    assert [it for it in files if it.stat().st_mode & 0o077] == []
     names = [str(it.relative_to(reader.clone)) for it in files]
     ignored = subprocess.check_output(["git", "check-ignore", *names], cwd=ROOT, text=True)
     assert ignored.splitlines() == names

@@ -1,6 +1,5 @@
 """k8s/operations.md after the trial on minikube, then the reset, and a site with two machines."""
 
-import re
 import sqlite3
 from contextlib import closing
 from pathlib import Path
@@ -53,9 +52,12 @@ LOOK, RESTART, UPGRADE, SCALE, BACKUP, LOSE_VOLUME, TAKE_AWAY, DRAIN, LOSE_POD =
 HELM_UPGRADE, HELM_SCALE, UNINSTALL = WITH_HELM = [
     ("helm.md", heading) for heading in ("Upgrade", "Scale", "Uninstall")
 ]
-SAVE, SAVE_BY_FILE, RESTORE, START_PODS, UNDO, DELETE_OLD, EXPORT, IMPORT = range(8)
+SAVE, SAVE_BY_FILE, RESTORE, UNDO, DELETE_OLD, EXPORT, IMPORT = range(7)
 """The blocks of BACKUP."""
-INTERRUPTED: Final = ("  done\n", "    false\n  done\n")
+INTERRUPTED: Final = (
+    "k8s/restore.sh",
+    "sed 's/restore --from-members/false/' k8s/restore.sh > k8s/cut.sh; bash k8s/cut.sh",
+)
 """Makes a restore fail after its first volume."""
 
 
@@ -66,8 +68,6 @@ class Operations(Procedures):
 
     def __init__(self, cluster: Cluster, folder: Path) -> None:
         super().__init__(cluster, folder)
-        self._first_folder = ""
-        """Where the first restore has put the databases."""
         self.steps += (
             self._look_inside, self._restart, self._fail_to_build, self._upgrade, self._scale,
             self._back_up, self._refuse_bad_backups, self._restore, self._undo_the_restore,
@@ -133,7 +133,7 @@ class Operations(Procedures):
         assert {name: (clone / name).read_bytes() for name in saved} == saved
 
     def _refuse_bad_backups(self) -> None:
-        """A backup that is missing, empty or cut short stops no pod."""
+        """A backup that is missing, empty, cut short or half zeroed stops no pod."""
         self._exec("parkingd-ctl", "track", "LATER1", "2")
         self._exec("parkingd-ctl", "list", "remove", "TICKET1")
         self._exec("parkingd-ctl", "list", "add", "TICKET2")
@@ -142,22 +142,20 @@ class Operations(Procedures):
         whole = file.read_bytes()
         file.unlink()
         self._manual.fail(BACKUP, RESTORE)
-        for size in (0, len(whole) // 2, len(whole) - 1):
-            file.write_bytes(whole[:size])
-            assert_shown(self._manual.fail(BACKUP, RESTORE), "not a complete backup")
-        self._manual.fail(BACKUP, START_PODS)
+        half = whole[: len(whole) // 2]
+        for wrong in (b"", half, whole[:-1], half.ljust(len(whole), b"\0")):
+            file.write_bytes(wrong)
+            assert_shown(self._manual.fail(BACKUP, RESTORE), "cannot restore")
+        assert_shown(self._manual.fail(BACKUP, UNDO), "does not exist")
         file.write_bytes(whole)
         assert self._incarnations() == before
         self._has_later_changes()
 
     def _restore(self) -> None:
         """The backup brings back its cars, tickets and devices, and nothing that came later. The
-        restore stops half-way, and is then typed twice."""
-        shown = self._manual.fail(BACKUP, RESTORE, INTERRUPTED)
-        self._first_folder = re.findall(r"before-[\d-]+", shown)[0]
+        restore stops half-way, and is then typed again."""
+        assert_shown(self._manual.fail(BACKUP, RESTORE, INTERRUPTED), "--undo 1")
         self._manual.follow(BACKUP, RESTORE)
-        self._manual.follow(BACKUP, RESTORE)
-        self._manual.follow(BACKUP, START_PODS)
         self._holds(3, self._load.inside | self._cars)
         other = "kubectl -n parking exec parkingd-2 -- parkingd-ctl"
         assert "LATER1" not in self._manual.type(f"{other} vehicles")
@@ -165,16 +163,13 @@ class Operations(Procedures):
 
     def _undo_the_restore(self) -> None:
         """The databases that the first run has set aside have survived the later runs."""
-        assert_shown(self._manual.fail(BACKUP, UNDO), self._first_folder)
-        for _ in range(2):
-            self._manual.follow(BACKUP, UNDO, ("before-DATE-TIME", self._first_folder))
-        self._manual.follow(BACKUP, START_PODS)
+        self._manual.follow(BACKUP, UNDO)
         self._has_later_changes()
         volumes = self._minikube.provisioner.local_folder
-        assert list(volumes.glob("parking/*/before-*"))
+        assert list(volumes.glob("parking/*/*.set-aside-*"))
         for _ in range(2):
             self._manual.follow(BACKUP, DELETE_OLD)
-        assert list(volumes.glob("parking/*/before-*")) == []
+        assert list(volumes.glob("parking/*/*.set-aside-*")) == []
         self._has_later_changes()
 
     def _has_later_changes(self) -> None:
@@ -316,7 +311,6 @@ class Operations(Procedures):
         self._manual.follow(BACKUP, SAVE)
         self._manual.fail(BACKUP, RESTORE, INTERRUPTED)
         self._manual.follow(BACKUP, RESTORE)
-        self._manual.follow(BACKUP, START_PODS)
         self._holds(5, self._load.inside | self._cars)
         self._manual.follow(HELM_SCALE, 0, ("replicaCount=5", "replicaCount=4 --force-conflicts"))
         assert self._cluster.api.ask("GET", STATEFULSET)["spec"]["replicas"] == 4
