@@ -4,6 +4,7 @@ Invariants: an invalid value raises a `ConfigError` that gives its key, value an
 allowed; a secret never appears in a message.
 """
 
+import getpass
 import os
 import re
 from collections.abc import Mapping
@@ -195,11 +196,11 @@ class Settings:
             return None
         if MARK in text:
             return read_invitation(text)
-        source = 0 if text == "-" else self._located(key, text, is_created=False)
         try:
-            with open(source, "rb", closefd=text != "-") as stream:
-                # Read only one line from standard input: a person who pastes it sends no EOF.
-                content = (stream.readline if text == "-" else stream.read)(TEXT_BYTES_MAX)
+            if text == "-":
+                return read_invitation(pasted_invitation())
+            with open(self._located(key, text, is_created=False), "rb") as stream:
+                content = stream.read(TEXT_BYTES_MAX)
         except OSError as error:
             what = f"is neither an invitation nor a readable file: {error.strerror}"
             hint = "give the complete output of `parkingd-ctl invite`"
@@ -313,6 +314,23 @@ def _etcd_address(value: Value, item: object) -> EtcdAddress:
         f"etcd (from {value.origin}): {quoted(item)} is not the address of etcd",
         "write http://127.0.0.1:2379, https://etcd-1.lan:2379 or http://[fd00::2]:2379",
     )
+
+
+def pasted_invitation() -> str:
+    """The text on standard input, up to the line with an invitation. A terminal does not show it.
+    Raises OSError."""
+    if os.isatty(0):
+        try:
+            return getpass.getpass("Paste the invitation that `parkingd-ctl invite` has printed: ")
+        except EOFError:
+            return ""
+    content = b""
+    with open(0, "rb", closefd=False) as stream:  # The sender may not close it.
+        while MARK.encode() not in content and (
+            line := stream.readline(TEXT_BYTES_MAX - len(content))
+        ):
+            content += line
+    return content.decode(encoding_of(content), errors="replace")
 
 
 def quoted(raw: object) -> str:

@@ -2,6 +2,7 @@
 
 import time
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any, Final
 
 from parkingd.cli.session.ctl_session import (
@@ -15,7 +16,7 @@ from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_ip_address
 from parkingd.peers.discovery.static import system_lookup
-from parkingd.peers.secrets.invitation import joining_command, peer_address
+from parkingd.peers.secrets.invitation import for_name, joining_command, peer_address
 from parkingd.protocol.api.commands import INVITATION_S_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port, is_loopback
 from parkingd.system.rundir import SYSTEM_DIR, check_name
@@ -68,7 +69,8 @@ def run_invite(session: Session) -> int:
         return session.fail(answer)
     socket = session.socket
     is_service = bool(socket and socket.is_relative_to(SYSTEM_DIR) and has_service())
-    command = joining_command(name, answer["cluster"], answer["invitation"], install=is_service)
+    invitation = answer["invitation"]
+    command = partial(joining_command, name, answer["cluster"], invitation, install=is_service)
     hosts = [host_and_port(address)[0] for address in answer["addresses"]]
     warnings = (
         [f"this node listens on {', '.join(hosts)} only, so no other machine can reach it"]
@@ -76,15 +78,15 @@ def run_invite(session: Session) -> int:
         else []
     )
     if session.wants_json:
-        session.show(answer | {"name": name, "command": command, "warnings": warnings})
+        session.show(answer | {"name": name, "command": command(), "warnings": warnings})
     else:
-        session.write([command])
+        session.write([command(asks=True), for_name(invitation, name)])
         session.warn(warnings)
         until = datetime.fromisoformat(answer["until"]).replace(tzinfo=UTC).astimezone()
         session.note(
             "secret",
-            f"run this command on the other machine before {until:%Y-%m-%d %H:%M}",
-            "it contains the cookie, so keep it secret",
+            f"run the first line on the other machine before {until:%Y-%m-%d %H:%M}",
+            "paste the second at its prompt, and nowhere else: it contains the cookie",
         )
     return EXIT_DONE
 

@@ -7,7 +7,6 @@ invitation. They call sudo on their own interpreter, and pass the request on sta
 import argparse
 import contextlib
 import fcntl
-import getpass
 import json
 import os
 import pwd
@@ -27,22 +26,25 @@ from parkingd.cli.install.machine import LOCK, require_systemd
 from parkingd.cli.install.program import announce
 from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
-from parkingd.cli.text.confirmation import declines
+from parkingd.cli.text.confirmation import confirms, declines
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.client import Error
 from parkingd.client.control.target import places
 from parkingd.config.options import BY_KEY, FILE_FLAG, NO_BACKUPS, OPTIONS
-from parkingd.config.values import Settings, Value
+from parkingd.config.values import Settings, Value, pasted_invitation
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError, UsageError
-from parkingd.peers.secrets.invitation import MARK, read_invitation
+from parkingd.peers.secrets.invitation import INVITED_NAME, read_invitation
 from parkingd.peers.secrets.masking import masked
 from parkingd.system.own_command_line import hide_values
 
 _PIPED: Final = "--request-from-stdin"
 _VARIABLES: Final = ("PARKINGD_", "XDG_STATE_HOME", "HOME")
 _AGAIN: Final = "correct that, and run the command again"
+_UNCONFIRMED: Final = 75
+"""The status by which the process of root asks its caller for a confirmation. It cannot ask the
+person itself, because its standard input has the request."""
 _DRY_RUN: Final = "Run the checks, print the steps, and change nothing."
 
 
@@ -60,7 +62,7 @@ def install_parser() -> FlagParser:
             ),
             Example(
                 "parkingd install --name lane-2 --join",
-                "Add this machine to a car park: paste what `parkingd-ctl invite` prints.",
+                "Add this machine to a car park: paste the invitation of `parkingd-ctl invite`.",
             ),
         ),
         "Type it without sudo, which it calls by itself. It also takes the settings of\n"
@@ -91,6 +93,11 @@ def install_parser() -> FlagParser:
         FILE_FLAG,
         metavar="FILE",
         help="Take the settings from this TOML file, and keep a copy of the earlier ones.",
+    )
+    parser.add_argument(
+        "--yes",
+        action="store_true",
+        help="Upgrade without asking whether programs still use plain HTTP.",
     )
     parser.add_argument("--dry-run", action="store_true", help=_DRY_RUN)
     parser.add_argument("-h", "--help", action="store_true", help="Print this help and exit.")
@@ -129,8 +136,7 @@ def main(command: str, words: Sequence[str]) -> int:
     """Run `install` or `uninstall`, and return its exit status. Raises a LocalError."""
     hide_values("--cookie", "--join")
     if list(words) == [_PIPED]:
-        request = Request(*json.load(sys.stdin))
-        return _perform(lambda: Installation(request), is_dry_run=request.is_dry_run)
+        return _install(Request(*json.load(sys.stdin)))
     parser = PARSERS[command]()
     given, unknown = parser.parse_known_args(words)
     if unknown:
@@ -148,9 +154,24 @@ def main(command: str, words: Sequence[str]) -> int:
     if announce() and not given.dry_run and declines("That is an older version. Downgrade?"):
         hint = "`sudo parkingd install FLAGS` changes settings and keeps the service's version"
         raise UsageError("nothing was changed", hint)
+    if (status := _install(request._replace(is_confirmed=given.yes))) != _UNCONFIRMED:
+        return status
+    if not confirms("Upgrade now?"):
+        hint = (
+            "when no program needs plain HTTP, add --yes; behind your own TLS proxy or mesh, add "
+        )
+        raise UsageError("nothing was changed", f"{hint}--behind-tls-proxy")
+    return _install(request._replace(is_confirmed=True))
+
+
+def _install(request: Request) -> int:
     if os.geteuid():
-        return _sudo([command, _PIPED], json.dumps(request))
-    return _perform(lambda: Installation(request), is_dry_run=request.is_dry_run)
+        return _sudo(["install", _PIPED], json.dumps(request))
+    return _perform(
+        lambda: Installation(request),
+        is_dry_run=request.is_dry_run,
+        is_confirmed=request.is_confirmed,
+    )
 
 
 def _request(given: argparse.Namespace) -> Request:
@@ -186,18 +207,15 @@ def _request(given: argparse.Namespace) -> Request:
 
 
 def _joining(text: str) -> Flags:
-    """The flags for a value of --join. If the value is a whole line that `parkingd-ctl invite` has
-    printed, the flags include the --name in that line."""
-    if text == "-" and sys.stdin.isatty():
-        with contextlib.suppress(EOFError):
-            text = getpass.getpass("Paste the line that `parkingd-ctl invite` prints: ")
-        read_invitation(text)
-    elif text == "-":
-        read_invitation(text := next((line for line in sys.stdin if MARK in line), ""))
-    invitation = Settings({"join": Value("join", text, "--join", 0)}, os.environ, None)
-    flags: Flags = {"join": str(invitation.invitation("join"))}
-    name = re.search(r"--name (\S+)", text)
-    return flags if name is None else flags | {"name": name[1]}
+    """The flags for a value of --join, with the name for which the invitation was made."""
+    if text == "-":
+        read_invitation(text := pasted_invitation())
+    given = Settings({"join": Value("join", text, "--join", 0)}, os.environ, None)
+    invitation = given.invitation("join")
+    assert invitation is not None
+    in_command = re.search(r"--name (\S+)", text)
+    name = in_command[1] if in_command else invitation.settings.get(INVITED_NAME)
+    return {"join": str(invitation)} | ({"name": name} if name else {})
 
 
 def _absolute(path: str) -> str:
@@ -215,7 +233,9 @@ def _sudo(words: list[str], request: str | None = None) -> int:
 
 
 @queued_output()  # A terminal that is closed or paused must not hold up the plan.
-def _perform(prepare: Callable[[], Installation | Removal], *, is_dry_run: bool) -> int:
+def _perform(
+    prepare: Callable[[], Installation | Removal], *, is_dry_run: bool, is_confirmed: bool = False
+) -> int:
     os.umask(0o022)
     os.environ["PATH"] = f"{os.environ.get('PATH', '')}:/usr/sbin:/usr/bin:/sbin:/bin"
     signal.signal(signal.SIGHUP, signal.SIG_IGN)  # A lost ssh connection ends no installation.
@@ -223,6 +243,10 @@ def _perform(prepare: Callable[[], Installation | Removal], *, is_dry_run: bool)
     try:
         with _alone():
             job = prepare()
+            if not is_confirmed and isinstance(job, Installation) and (question := job.question()):
+                print(question)
+                if not is_dry_run:
+                    return _UNCONFIRMED
             notes, is_idle = job.notes, True
             for step in job.plan():
                 is_idle = False

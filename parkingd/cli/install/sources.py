@@ -38,6 +38,8 @@ class Request(NamedTuple):
     restore: str | None = None
     accepted: Sequence[str] = ()
     """The faults of the backup that the caller accepts."""
+    is_confirmed: bool = False
+    """Whether the caller has agreed to what `Installation.question` says."""
 
 
 @dataclass(frozen=True, slots=True)

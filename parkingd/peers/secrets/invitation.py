@@ -10,7 +10,7 @@ import json
 import re
 import shlex
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from typing import Final
 
@@ -25,6 +25,8 @@ ADDRESSES_MAX: Final = 8
 
 DEFAULT_CLUSTER: Final = "default"
 DEFAULT_PORT: Final = 7744
+INVITED_NAME: Final = "name"
+"""The key of `Invitation.settings` for the name that `parkingd-ctl invite` has chosen."""
 
 _CHECKSUM_DIGITS: Final = 8
 _TOKEN: Final = re.compile(re.escape(MARK) + r"([A-Za-z0-9_-]+)")
@@ -92,8 +94,11 @@ def is_complete(text: str) -> bool:
     return True
 
 
-def joining_command(name: str, cluster: str, invitation: str, *, install: bool = False) -> str:
-    """The command line that starts or installs a new node with this name on another machine."""
+def joining_command(
+    name: str, cluster: str, invitation: str, *, install: bool = False, asks: bool = False
+) -> str:
+    """The command line that starts or installs a new node with this name on another machine. With
+    ``asks``, the command asks for the invitation, so that no shell's history has the cookie."""
     words = ["parkingd", *(["install"] if install else []), "--name", name]
     if cluster != DEFAULT_CLUSTER:
         words += ["--cluster", cluster]
@@ -102,7 +107,13 @@ def joining_command(name: str, cluster: str, invitation: str, *, install: bool =
         words += ["--admission", "strong"]
         for url in filter(None, settings.get("etcd", "").split(",")):
             words += ["--etcd", url]
-    return shlex.join([*words, "--join", invitation])
+    return shlex.join([*words, "--join", "-" if asks else invitation])
+
+
+def for_name(invitation: str, name: str) -> str:
+    """The invitation with the name of the new node in it. Raises ConfigError."""
+    found = read_invitation(invitation)
+    return str(replace(found, settings={**found.settings, INVITED_NAME: name}))
 
 
 def peer_address(text: str) -> Address:

@@ -240,7 +240,7 @@ def test_the_page_makes_two_machines_permanent_and_brings_a_wiped_one_back(site:
     one.type("cat > devices.toml", stdin=blocks(PAGE, "toml")[0])
     printed = one.type(devices)
     (token,) = re.findall(r"(?m)^[A-Za-z0-9]{16}$", printed)
-    (invitation,) = re.findall(r"(?m)^parkingd install --name lane-2 --join .*", printed)
+    (invitation,) = re.findall(r"(?m)^parkingd install --name lane-2 --join -\n(.*)", printed)
     one.type(count)
     joined = two.type(second, stdin=f"{invitation}\n")
     assert "lane-1: alive" in joined

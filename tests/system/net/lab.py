@@ -210,10 +210,10 @@ def whole(daemons: Sequence[Daemon]) -> str:
 
 
 def invited(host: Daemon, *words: str) -> list[str]:
-    """The flags of the line that ``invite`` prints, without the name."""
+    """The flags that ``invite`` prints, without the name, and with the invitation."""
     answer = ctl_plain("invite", *words, "--control", f"ipc://{host.control}", "-o", "table")
     assert answer.status == 0, answer.err
     assert "it contains the cookie" in answer.err
-    program, name, _, *flags = shlex.split(answer.out)
-    assert (program, name) == ("parkingd", "--name")
-    return flags
+    program, name, _, *flags, dash, invitation = shlex.split(answer.out)
+    assert (program, name, dash) == ("parkingd", "--name", "-")
+    return [*flags, invitation]

@@ -1,6 +1,7 @@
 """Runs docs/start/trial.md verbatim: its commands and camera message."""
 
 import json
+import os
 import re
 import shlex
 import subprocess
@@ -27,11 +28,12 @@ def typed(machine: Machine, folder: Path, script: str) -> str:
     return subprocess.run(words, cwd=folder, check=True, capture_output=True, text=True).stdout
 
 
-def start(lab: NetLab, name: str, *flags: str) -> Daemon:
+def start(lab: NetLab, name: str, *flags: str, stdin: Path | str = os.devnull) -> Daemon:
     """Start a daemon as the reader would, with a home folder that has no cookie."""
     home = lab.home_of(name)
     (home / DEFAULT_FILE).unlink()
     prefix = (*lab.machine(name).prefix, "env", "-C", str(home))
+    prefix += ("sh", "-c", 'exec "$@" < "$0"', str(stdin))
     environment = {"HOME": str(home)}
     daemon = lab.start(
         name, *flags, apart=True, mdns=True, prefix=prefix, environment=environment, lot=False
@@ -51,9 +53,10 @@ def test_two_machines_a_page_and_a_camera_work_as_the_page_says(lab: NetLab) -> 
 
     assert "parkingd-ctl invite" in PAGE
     line = ctl_plain("invite", "--control", f"ipc://{lane_1.control}", "-o", "table").out
-    program, flag, name, *flags = shlex.split(line)
-    assert (program, flag, name) == ("parkingd", "--name", "lane-2")
-    lane_2 = start(lab, name, *flags)
+    program, flag, name, *flags = shlex.split(line.splitlines()[0])
+    assert (program, flag, name, flags) == ("parkingd", "--name", "lane-2", ["--join", "-"])
+    (pasted := lab.root / "pasted").write_text(line)
+    lane_2 = start(lab, name, *flags, stdin=pasted)
     lab.until_together()
 
     terminal = f"export PATH={Path(sys.executable).parent}:$PATH"

@@ -122,6 +122,9 @@ def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Rele
     one.type("rm checked-out")  # This makes pip fail.
     assert one.type(install, status=1).count("\n") == 1
     one.check_out(sys.executable)
+    one.machine.read("token", "add", "mirror", "read")
+    assert "refused: mirror (read)." in one.type(install, status=2)
+    one.machine.read("token", "remove", "mirror")
     (one.machine.root / "run/systemd/fault").write_text(MIGRATE)
     assert "run again" in one.type(install, status=2)
     assert_both_have(site, PREVIOUS, expected)

@@ -37,7 +37,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{/* The Secret with the cookie. The chart generates none, because every rendering would differ. */}}
 {{- define "parkingd.cookieSecret" -}}
 {{- if not .Values.cookie.existingSecret -}}
-{{- fail (printf "\n\ncookie.existingSecret is not set. Create the Secret once, and name it:\n\n  kubectl --namespace %s create secret generic parkingd-cookie --from-literal=cookie=\"$(openssl rand -hex 32)\"\n  helm ... --set cookie.existingSecret=parkingd-cookie\n" .Release.Namespace) -}}
+{{- fail (printf "\n\ncookie.existingSecret is not set. Create the Secret once, and name it:\n\n  openssl rand -hex 32 | kubectl --namespace %s create secret generic parkingd-cookie --from-file=cookie=/dev/stdin\n  helm ... --set cookie.existingSecret=parkingd-cookie\n" .Release.Namespace) -}}
 {{- end -}}
 {{- .Values.cookie.existingSecret -}}
 {{- end -}}

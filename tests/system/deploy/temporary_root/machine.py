@@ -35,6 +35,7 @@ _STAND_INS = {
     "sudo": '#!/bin/sh\nPATH=/stand-ins:/usr/local/bin:/usr/bin:/usr/sbin exec "$@"\n',
     "sync": "#!/bin/sh\n",  # It would also flush what all other tests have written.
 }
+_ENVIRONMENT = {"PATH": "/stand-ins:/usr/bin:/usr/sbin", "HOME": "/root", "PYTHONPATH": str(ROOT)}
 _PARKINGD = """
 import sys, parkingd
 parkingd.__version__ = sys.argv.pop(1)
@@ -53,7 +54,7 @@ class Machine:
         """Run a program as root, and return all that it prints."""
         ended = subprocess.run(
             (*self._enter, *words),
-            env={"PATH": "/stand-ins:/usr/bin:/usr/sbin", "HOME": "/root", "PYTHONPATH": str(ROOT)},
+            env=_ENVIRONMENT,
             input=stdin,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -62,6 +63,20 @@ class Machine:
         )
         assert ended.returncode == status, ended.stdout
         return ended.stdout
+
+    def at_a_terminal(self, *words: str, answer: str) -> int:
+        """Run a program that prints little, answer its question, and return its status."""
+        keyboard, terminal = os.openpty()
+        with open(keyboard, "wb", buffering=0) as keys, open(terminal, "r+b", buffering=0) as tty:
+            keys.write(f"{answer}\n".encode())
+            return subprocess.call(
+                (*self._enter, "setsid", "--ctty", "--wait", *words),
+                env=_ENVIRONMENT,
+                stdin=tty,
+                stdout=tty,
+                stderr=tty,
+                timeout=3 * TIMEOUT_S,
+            )
 
     def shell(self, script: str) -> str:
         return self.run("sh", "-ec", script).strip()

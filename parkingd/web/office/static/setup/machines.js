@@ -60,7 +60,8 @@ function openInviteDialog() {
       const { invitation, cluster, until } = await post("invite", { valid_s: INVITATION_S });
       const body = () => [
         h("p", {}, t("machine.invitation", { until: moment(until) })),
-        copyable(`parkingd install --name ${name} --cluster ${cluster} --join ${invitation}`),
+        copyable(`parkingd install --name ${name} --cluster ${cluster} --join`),
+        copyable(invitation),
         banner("warn", t("machine.invitation.secret")),
       ];
       openDialog({ title: t("machine.add"), body });

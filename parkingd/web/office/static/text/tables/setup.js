@@ -367,8 +367,8 @@ export const SETUP = {
   "machine.add": { en: "Add a machine", de: "Rechner hinzufügen" },
   "machine.invite": { en: "Make an invitation", de: "Einladung erzeugen" },
   "machine.invitation": {
-    en: "Run this command on the new machine. It is valid until {until}.",
-    de: "Führen Sie diesen Befehl auf dem neuen Rechner aus. Er gilt bis {until}.",
+    en: "Run this command on the new machine, and paste the invitation at its prompt. It is valid until {until}.",
+    de: "Führen Sie diesen Befehl auf dem neuen Rechner aus, und fügen Sie auf seine Frage die Einladung ein. Sie gilt bis {until}.",
   },
   "machine.invitation.secret": {
     en: "The invitation holds the secret of the car park. Treat it like a password.",
