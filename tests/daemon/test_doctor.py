@@ -57,7 +57,7 @@ def test_a_bug_report_has_no_plate_and_no_secret_wherever_they_were_typed(cluste
         wanted = {"gate_closed", "backup_failed", "barrier_failed"}
         until(lambda: wanted <= set(node.read("status")["warning_codes"]))
         _, found = findings(node, "--report", str(path := cluster.root / "bug.json"))
-    assert both in found["gate_closed"]["text"]
+    assert both in found["backup_failed"]["text"]
     text = path.read_text().lower()
     for planted in (PLATE, SECRET, token, *TOKENS.values(), str(cluster.root), "127.0.0.1"):
         assert planted.lower() not in text

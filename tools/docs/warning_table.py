@@ -64,6 +64,7 @@ _OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
     "lane_": {"hint": "The remedy is that of the cause, which has a warning of its own."},
     "barrier_": {"hint": "check its power, its cable and its address"},
     "configuration_": {"note": ""},
+    "gate_": {"note": ""},
     "camera_": {"name": "gate-1", "count": 90},
     "access_": {"names": "manager"},
     "device_": {"name": "signs.street"},

@@ -1,7 +1,8 @@
 """Hides the plates of other cars from restricted clients: lane devices, and the ops port.
 
 Such a client may see only the plate of its own request. The roles in the verb table deny it the
-lists of plates. `without_other_plates` removes other plates from the responses that it does get.
+lists of plates. `without_other_plates` removes other plates from the responses that it does get. It
+also removes the reason for a gate's mode, in which a person may have named a car or its driver.
 """
 
 from typing import Any, Final
@@ -22,6 +23,10 @@ def without_other_plates(document: Document, *, keeps_keys: bool = True) -> Docu
             continue
         if key in PLATE_LISTS:
             found |= {key: []} if keeps_keys else {}
+        elif key == "mode_reason":
+            found[key] = ""
+        elif key == "items":
+            found[key] = [without_other_plates(it, keeps_keys=keeps_keys) for it in value]
         elif key in SENTENCES:
             found[key] = _sentences(value)
         elif isinstance(value, dict):

@@ -1,5 +1,6 @@
 """The ops port of real daemons: what a probe, a scrape and a person see."""
 
+import itertools
 import resource
 import signal
 import socket
@@ -7,6 +8,7 @@ import socket
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
+from tests.support.api import Api, tokens
 from tests.support.harness import Cluster, Daemon, agree
 from tests.support.http import Response
 from tests.support.ops import get
@@ -151,3 +153,22 @@ def test_an_ops_port_in_use_is_named_and_the_exit_status_is_2(cluster: Cluster) 
         ended = cluster.fail_to_start("gary", "--ops", port)
     assert ended.status == 2
     assert f"port {port} of --ops is in use; " in ended.complaint
+
+
+def test_no_reason_that_a_person_gave_reaches_the_ops_port_or_a_lane(cluster: Cluster) -> None:
+    gary = cluster.start("gary", "--ops", 0, "--api", 0, "--api-tokens", tokens(cluster))
+    why = ("--reason", "van: SEC111 of Mr Example")
+    gary.read("gate", "open", 1, "--for", "2h", *why)
+    gary.read("gate", "close", 2, *why)
+    gary.read("gate", "close", 3, "--hours", "00:00-24:00", *why)
+    gary.read("set", "admit", "known", *why)
+    gary.read("set", "spaces", 7, *why)
+    lane = Api(gary, "lane")
+    paths = ("/v1/status", "/v1/gates", "/v1/lot")
+    shown = [get(gary, it).text for it in (*paths, "/v1/sign", "/readyz?verbose", "/metrics")]
+    shown += [str(lane.ask("GET", it)) for it in paths]
+    for verb, gate in itertools.product(("enter", "track", "exit"), range(1, 5)):
+        shown.append(str(lane.ask("POST", f"/v1/{verb}", {"plate": f"CAR{gate}", "gate": gate})))
+    assert [it for it in shown if "SEC111" in it] == []
+    assert "gate 2 is closed" in shown[0]
+    assert "SEC111" in str(Api(gary, "read").ask("GET", "/v1/gates"))

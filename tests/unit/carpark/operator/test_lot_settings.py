@@ -269,7 +269,7 @@ def test_an_open_gate_admits_into_a_full_lot_but_no_car_that_is_inside() -> None
     stage.pass_ms(10_000)
     assert enter(b, "KB1", gate).reason == "already_inside"
     assert [(lot(box).inside, lot(box).overbooked) for box in (a, b)] == [(3, 1)] * 2
-    assert warns(b, WarningKind.GATE_HELD_OPEN, gate=gate, note=": fire")
+    assert warns(b, WarningKind.GATE_HELD_OPEN, gate=gate, note="")
 
 
 def test_an_open_gate_waits_for_no_other_owner() -> None:
