@@ -64,11 +64,15 @@ def test_a_change_of_password_needs_the_old_one_and_ends_the_other_sessions(gary
 
 
 @pytest.mark.slow
-def test_one_browser_forgets_its_session_and_the_others_stay(gary: Daemon) -> None:
+def test_a_sign_out_of_one_browser_ends_the_copies_of_its_session_and_no_other(
+    gary: Daemon,
+) -> None:
     desk, phone = signed_in(gary, "night"), Page(gary)
     assert phone.ask("/v1/sign_in", {"name": "night", "password": PASSWORD}).status == 200
-    phone.ask("/v1/forget_session", {})
-    assert [it.ask("/v1/lot").status for it in (desk, phone)] == [200, 401]
+    copy = Page(gary, phone.cookie)
+    for _ in range(2):
+        assert phone.ask("/v1/forget_session", {}).status == 200
+    assert [it.ask("/v1/lot").status for it in (desk, phone, copy)] == [200, 401, 401]
 
 
 @pytest.mark.parametrize(

@@ -102,11 +102,12 @@ class AccessChanges:
     ) -> Outcome:
         """Create an account without a password, and return the link that sets one. `user link`
         replaces every existing account of that name in this way."""
-        old = (
-            named(_accounts(current), command.name)
-            if isinstance(command, commands.LinkUser)
-            else []
-        )
+        is_reset = isinstance(command, commands.LinkUser)
+        old = named(_accounts(current), command.name) if is_reset else []
+        if is_reset and not old:
+            reason = f"this node knows no user named {command.name}"
+            hint = "`parkingd-ctl users` lists them, and `parkingd-ctl user add` creates one"
+            return Failure(ErrorCode.UNKNOWN_NAME, reason, hint)
         name = old[0].name if old else command.name
         role = command.role or (old[0].role if old else access.ATTENDANT)
         refusal = None if old else _name_refusal(current, name, command.in_file)
@@ -151,13 +152,22 @@ class AccessChanges:
         if (account := current.account(command.id)) is None:
             return Failure(ErrorCode.USAGE, "the account was removed", "ask for a new link")
         if isinstance(command, commands.SignOut):
-            write = Setting(access.STAMP + account.id, self._shared.rng.randbytes(8).hex(), None)
+            write = self._sign_out(current, command, now)
         elif (account.has_password, account.secret) != (bool(command.replaces), command.replaces):
             return Failure(ErrorCode.USAGE, "the account has a password", "ask for a new link")
         else:
             write = Setting(access.PASSWORD + account.id, 1, None, secret=command.hash)
         self._write(replace(command, by=account.name), account.name, (write,), now)
         return Change((), ())
+
+    def _sign_out(self, current: Access, command: commands.SignOut, now: Now) -> Setting:
+        """The write that ends the session. If there is no room for it, all sessions end."""
+        shared, ending = self._shared, None
+        if command.session and command.until_ms is not None:
+            ending = current.session_ending(
+                shared.settings.name, command.session, command.until_ms, shared.event_time_ms(now)
+            )
+        return ending or Setting(access.STAMP + command.id, shared.rng.randbytes(8).hex(), None)
 
     def _write(
         self, command: commands.AccessChange, name: str, writes: Iterable[Setting], now: Now

@@ -43,7 +43,7 @@ add_user: Final = all_of(
         "role",
         metavar="ROLE",
         nargs="?",
-        help="read, attendant or operator; link defaults to the present role, or else attendant",
+        help="read, attendant or operator; link defaults to the present role",
     ),
 )
 add_access: Final = _action("access", "first check `tokens` and `users` for removed entries")

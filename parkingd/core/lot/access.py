@@ -12,6 +12,10 @@ The tombstone removes its id by existing, whatever its value and time. So no con
 merge and no wrong clock undoes a removal. A new link or role is a removal and a new id. A person's
 own change of password keeps the id, so that it cannot outlive a concurrent removal.
 
+A session that was signed out before its end is in a register ``oID``, as its nonce and that end.
+This id is derived from a node's name and a number. So only one node writes the register, no
+concurrent sign-out is lost, and the node reuses the register when its session has expired.
+
 A hash is never the value of a register, which may be shown. It is the field `Setting.secret`.
 Version 0.2.0 has stored registers without that field. Such a token or password is refused until the
 snapshot of another member has supplied the hash.
@@ -42,6 +46,11 @@ IDS_MAX: Final = 2_000
 """The number of tokens and accounts that a lot may ever create. Their registers are never
 deleted."""
 ID_BYTES: Final = 8
+ENDED_SESSIONS_MAX: Final = 250
+"""The registers that each node has for ended sessions: eight sign-outs a day, of sessions that
+would last 30 days."""
+CLOCK_SLACK_MS: Final = 3_600_000
+"""How far the clocks of two nodes may differ in the checks of a session."""
 LINK_MS: Final = 3_600_000
 """How long the link that sets a password is valid."""
 
@@ -50,8 +59,9 @@ ACCOUNT: Final = "u"
 PASSWORD: Final = "p"
 STAMP: Final = "s"
 TOMBSTONE: Final = "r"
+ENDED_SESSION: Final = "o"
 
-_KEY: Final = re.compile(r"[tupsr][A-Z2-7]{13}")
+_KEY: Final = re.compile(r"[tupsro][A-Z2-7]{13}")
 _NAME: Final = re.compile(rf"\w[\w.@-]{{0,{NAME_LENGTH_MAX - 1}}}")
 
 
@@ -79,8 +89,15 @@ class Access:
         self.is_confirmed = is_confirmed
         """False while this node may lack removals: see `carpark.access.confirmation`."""
         settings = {key: it.body for key, it in registers.items() if isinstance(it.body, Setting)}
-        self.ids = frozenset(key[1:] for key in settings)
-        """Every id that was ever used."""
+        self.ids = frozenset(key[1:] for key in settings if key[0] != ENDED_SESSION)
+        """Every id that a token or an account has ever had."""
+        self._ended = {
+            key: str(it.value).partition(" ")
+            for key, it in settings.items()
+            if key[0] == ENDED_SESSION
+        }
+        self.ended_sessions = frozenset(nonce for nonce, _, _ in self._ended.values())
+        """The nonces of the sessions that were signed out."""
         self.removed = frozenset(key[1:] for key in settings if key[0] == TOMBSTONE)
         by_age = sorted((it.time, key) for key, it in registers.items())
         found = (_grant(key, physical_ms(time), settings) for time, key in by_age)
@@ -107,6 +124,16 @@ class Access:
     def account_named(self, name: str) -> Grant | None:
         """The oldest account with this name. A partition or a merge can make several."""
         return next((it for it in named(self.grants.values(), name) if it.is_account), None)
+
+    def session_ending(self, node: str, nonce: str, until_ms: int, now_ms: int) -> Setting | None:
+        """The write by which this node ends a session that would last until ``until_ms``; None if
+        all its registers are in use."""
+        for number in range(ENDED_SESSIONS_MAX):
+            key = ENDED_SESSION + id_of(digest_of(f"{node} {number}"))
+            _, _, used_until = self._ended.get(key, ("", "", ""))
+            if not used_until.isdecimal() or int(used_until) + CLOCK_SLACK_MS <= now_ms:
+                return Setting(key, f"{nonce} {until_ms}", None)
+        return None
 
 
 NO_ACCESS: Final = Access({})

@@ -70,8 +70,8 @@ class AddUser(Attributed):
 
 @frozen
 class LinkUser(AddUser):
-    """Create an account that replaces every account of this name. If no role is given, the old role
-    stays."""
+    """Create an account that replaces every account of this name, of which there must be one. If no
+    role is given, the old role stays."""
 
 
 @frozen
@@ -93,9 +93,13 @@ class SetPassword(Attributed):
 
 @frozen
 class SignOut(Attributed):
-    """End all sessions of an account."""
+    """End one session of an account, or all."""
 
     id: str
+    session: str = ""
+    """The nonce of the session; empty: all sessions."""
+    until_ms: int | None = None
+    """When that session would expire."""
 
 
 @frozen

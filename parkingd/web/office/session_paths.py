@@ -48,7 +48,7 @@ SESSION_PATHS: Final = {f"/v1/{path.name}": path for path in (
     SessionPath("change_password", "Replace the password and the session, and end the others",
                 ("old_password", "password")),
     SessionPath("sign_out", "End all sessions of the account that is signed in"),
-    SessionPath("forget_session", "Delete this browser's cookie; a copy of it stays valid"),
+    SessionPath("forget_session", "End this session"),
 )}  # fmt: skip
 
 _TEXT: Final = {"type": "string"}

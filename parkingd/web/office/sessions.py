@@ -25,7 +25,13 @@ from parkingd.web.http.pools import ConnectionPool
 from parkingd.web.http.server import Route
 from parkingd.web.office.passwords import hash_password, is_password, weakness
 from parkingd.web.office.session_paths import SessionPath
-from parkingd.web.office.signed_tokens import REMEMBERED_S, SESSION_S, TokenSigner, is_remembered
+from parkingd.web.office.signed_tokens import (
+    REMEMBERED_S,
+    SESSION_S,
+    TokenSigner,
+    is_remembered,
+    nonce_and_end,
+)
 from parkingd.web.office.throttle import Throttle
 
 BODY_BYTES_MAX: Final = 4 * 1024
@@ -167,13 +173,16 @@ class Sessions:
             return None if why.code == "usage" else why
         return self._start(request, account.id, stored, remember)
 
-    async def _forget_session(self, _request: Request) -> Response:
-        return self._session(None, self._cookie("", 0))
+    async def _forget_session(self, request: Request) -> Response:
+        if self.account(request) is None:
+            return self._session(None, self._cookie("", 0))
+        nonce, until_s = nonce_and_end(self._token(request))
+        return await self._sign_out(request, session=nonce, until_ms=until_s * 1_000)
 
-    async def _sign_out(self, request: Request) -> Response:
+    async def _sign_out(self, request: Request, **only: str | int) -> Response:
         no_cookie = self._cookie("", 0)
         if (account := self.account(request)) is not None:
-            if (why := await self._change(account, "sign_out")) is not None:
+            if (why := await self._change(account, "sign_out", **only)) is not None:
                 return self._answers.refusal(why, no_cookie)
             _report("signed_out", request, account, logging.INFO)
         return self._session(None, no_cookie)
@@ -185,7 +194,7 @@ class Sessions:
             return None
         return account
 
-    async def _change(self, account: Grant, verb: str, **args: str) -> Trouble | None:
+    async def _change(self, account: Grant, verb: str, **args: str | int) -> Trouble | None:
         found = await self._answers.acting_as(account.name).call(verb, {"id": account.id, **args})
         return found if isinstance(found, Trouble) else None
 

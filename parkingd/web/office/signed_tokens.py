@@ -2,7 +2,8 @@
 
 A token is ``ID.END.NONCE.MAC``. The MAC also covers the account's password hash and stamp, which
 the token does not contain. So a link ends when the password is set, a session ends when either
-changes, and both end when the account is removed or the cookie of the cluster changes.
+changes, and both end when the account is removed or the cookie of the cluster changes. A
+single session ends when the car park has its nonce: see `core.lot.access`.
 """
 
 import hmac
@@ -11,20 +12,26 @@ import re
 import secrets
 from typing import Final
 
-from parkingd.core.lot.access import Access, Grant
+from parkingd.core.lot.access import CLOCK_SLACK_MS, Access, Grant
 
 SESSION_S: Final = 12 * 3_600
 REMEMBERED_S: Final = 30 * 24 * 3_600
 
 NONCE_BYTES: Final = 8
-_TOKEN: Final = re.compile(r"(([A-Z2-7]{13})\.([0-9]{1,12})\.[0-9a-f]{16})\.([0-9a-f]{64})")
+_TOKEN: Final = re.compile(r"(([A-Z2-7]{13})\.([0-9]{1,12})\.([0-9a-f]{16}))\.([0-9a-f]{64})")
 
 
 def is_remembered(token: str, now_s: float) -> bool:
     """Whether this valid token is of a "remember me" session, which lasts longer than an ordinary
-    one. An hour is allowed for differences between the nodes' clocks."""
-    _, until_s, *_ = token.split(".")
-    return int(until_s) > now_s + SESSION_S + 3_600
+    one."""
+    _, until_s = nonce_and_end(token)
+    return until_s > now_s + SESSION_S + CLOCK_SLACK_MS / 1_000
+
+
+def nonce_and_end(token: str) -> tuple[str, int]:
+    """The nonce of a valid token, and the Unix time of its end."""
+    _, until_s, nonce, _ = token.split(".")
+    return nonce, int(until_s)
 
 
 class TokenSigner:
@@ -42,7 +49,9 @@ class TokenSigner:
         """The account of a valid token; otherwise None."""
         if (found := _TOKEN.fullmatch(token_untrusted)) is None:
             return None
-        payload, id_, until_s, mac = found.groups()
+        payload, id_, until_s, nonce, mac = found.groups()
+        if nonce in access.ended_sessions:
+            return None
         if (account := access.account(id_)) is None or now_s >= int(until_s):
             return None
         return account if hmac.compare_digest(mac, self._mac(payload, account)) else None

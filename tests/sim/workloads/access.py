@@ -53,14 +53,15 @@ class AccessChanges:
             return commands.AddToken(old.name, old.role, self._tokens[-1], by=name)
         if rng.random() < 0.2:
             self._accounts.append(id_of(rng.randbytes(8)))
-            return commands.LinkUser(name, None, self._accounts[-1], by=name)
+            kind = commands.LinkUser if len(self._accounts) % 2 else commands.AddUser
+            return kind(name, "attendant", self._accounts[-1], by=name)
         return rng.choice(
             (
                 commands.AdoptTokens(tokens=(old,), by=name),
                 commands.RemoveToken(old.name, by=name),
                 commands.RemoveUser(name, by=name),
                 commands.SetPassword(account, "a hash"),
-                commands.SignOut(account),
+                commands.SignOut(account, name * (len(self._tokens) % 2), 0),
             )
         )
 
