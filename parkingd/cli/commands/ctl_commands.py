@@ -20,6 +20,7 @@ from parkingd.cli.session.ctl_session import (
     Session,
     local_document,
 )
+from parkingd.cli.session.private_output import protect_output
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import duration_s, parse_event_time, parse_next
@@ -52,6 +53,7 @@ _FENCE: Final = re.compile(
 
 def run(command: str, session: Session) -> int:
     """Run the command and return the exit status."""
+    protect_output(command, session.args, session.out)
     described = COMMANDS[command]
     if not described.verb:
         return _RUNNERS[command](session)

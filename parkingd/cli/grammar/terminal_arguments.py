@@ -21,7 +21,9 @@ def add_top(parser: argparse.ArgumentParser) -> None:
     """The arguments of `top`."""
     parser.add_argument("--once", action="store_true", help="print one frame and exit")
     parser.add_argument(
-        "--svg", metavar="FILE", help="save one frame as an SVG image and exit; default: none"
+        "--svg",
+        metavar="FILE",
+        help="save one frame as an SVG image and exit; - is standard output; default: none",
     )
     parser.add_argument(
         "--interval",

@@ -139,3 +139,17 @@ def test_the_locale_selects_the_glyphs(
     environ: dict[str, str], encoding: str, glyphs: Glyphs
 ) -> None:
     assert glyphs_of(environ, encoding) is glyphs
+
+
+def test_the_picture_is_private_and_replaces_only_an_earlier_picture(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    target = tmp_path / "top.svg"
+    target.write_bytes(PICTURE.read_bytes()[:500])
+    assert main(["top", "--demo", "--svg", str(target)]) == 0
+    assert (target.read_bytes(), target.stat().st_mode & 0o777) == (PICTURE.read_bytes(), 0o600)
+    target.write_text(logo := '<svg width="1">\n<title>Our logo</title></svg>')
+    assert main(["top", "--demo", "--svg", str(target)]) == 2
+    assert (target.read_text(), list(tmp_path.iterdir())) == (logo, [target])
+    assert main(["top", "--demo", "--svg", "-"]) == 0
+    assert capsys.readouterr().out == PICTURE.read_text(encoding="utf-8")
