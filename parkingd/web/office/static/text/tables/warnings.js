@@ -391,8 +391,8 @@ export const WARNINGS = {
     de: "Fahrzeuge können fehlen, bis der Datenbestand von {names} repariert ist.",
   },
   "warning.record_incomplete": {
-    en: "A part of the record is lost. Check the count.",
-    de: "Ein Teil des Datenbestands ist verloren. Prüfen Sie den Zähler.",
+    en: "All or part of the record is lost. Check the count.",
+    de: "Der Datenbestand ist ganz oder teilweise verloren. Prüfen Sie den Zähler.",
   },
   "warning.few_descriptors": {
     en: "This machine has too many connections.",
