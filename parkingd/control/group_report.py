@@ -1,6 +1,6 @@
 """Serves `group_report`, which joins the cars inside with the store's journal."""
 
-from datetime import datetime
+from datetime import datetime, tzinfo
 
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.steps import run_in_steps
@@ -21,24 +21,33 @@ def serve_group_report(
 ) -> None:
     """Reply to the request exactly once."""
     now_ms, zone_rule, groups_ms = queries.report_facts(read_now())
+    zone = zone_of_rule(zone_rule) if zone_rule else None
     until_ms = now_ms if asked.until_ms is None else min(asked.until_ms, now_ms)
-    since_ms = _month_ms(until_ms - 1, zone_rule) if asked.since_ms is None else asked.since_ms
+    since_ms = _month_ms(until_ms - 1, zone) if asked.since_ms is None else asked.since_ms
     if since_ms >= until_ms:
         reason = "the period is empty, or lies in the future"
         sink.reply(handle, Failure(ErrorCode.USAGE, reason, "give an earlier since"))
         return
-    is_copying = past.is_copying()
-    # A full hour, so that nodes which are asked one after the other report the same period.
-    kept_ms = (past.oldest_ms() // HOUR_MS + 1) * HOUR_MS
+    if past.is_copying():
+        reason = "this node is still copying the journal, so the report would lack cars"
+        hint = "wait for the copy with `wait --for past`, or ask another node"
+        sink.reply(handle, Failure(ErrorCode.NOT_READY, reason, hint))
+        return
 
-    def body_of(found: values.PastAnswer) -> Document:
+    def body_of(found: values.PastAnswer) -> Document | Failure:
         assert isinstance(found, values.GroupUsages)
+        if found.missing_ms:
+            first = datetime.fromtimestamp(found.missing_ms / 1_000, zone).astimezone(zone)
+            time = first.isoformat(timespec="minutes")
+            reason = f"this node lacks the groups of cars before {time}"
+            return Failure(ErrorCode.NOT_KEPT, reason, "begin there, or ask a node that ran then")
+        begins_ms = max(found.since_ms, found.known_ms)
         return {
-            "since": rfc3339(since_ms),
-            "until": rfc3339(until_ms),
-            "known_since": rfc3339(found.since_ms) if found.since_ms > since_ms else None,
-            "groups_since": rfc3339(groups_ms) if groups_ms > found.since_ms else None,
-            "is_copying": is_copying,
+            "since": rfc3339(found.since_ms),
+            "until": rfc3339(found.until_ms),
+            "known_since": rfc3339(begins_ms) if begins_ms > found.since_ms else None,
+            "groups_since": rfc3339(groups_ms) if groups_ms > begins_ms else None,
+            "is_copying": False,
             "items": list(map(_item, found.groups)),
         }
 
@@ -46,15 +55,14 @@ def serve_group_report(
         if inside is None:
             sink.reply(handle, INTERNAL_ERROR)
             return
-        query = values.ReadGroupUsage(max(since_ms, kept_ms), until_ms, inside)
+        query = values.ReadGroupUsage(since_ms, until_ms, inside)
         past.group_usage(handle, query, sink, body_of)
 
     run_in_steps(queries.cars_inside(), read_journal)
 
 
-def _month_ms(at_ms: int, zone_rule: str) -> int:
+def _month_ms(at_ms: int, zone: tzinfo | None) -> int:
     """The start of the month of this time."""
-    zone = zone_of_rule(zone_rule) if zone_rule else None
     first = datetime.fromtimestamp(at_ms / 1_000, zone).replace(day=1, hour=12)
     return max(0, midnight_ms(round(first.timestamp() * 1_000), zone))
 

@@ -41,7 +41,7 @@ class PastReader:
         expired lines only once its clock is confirmed, so without this limit nodes would show
         different lines. ``is_copying`` says whether lines of other nodes are still awaited."""
         self.is_copying = is_copying
-        self.oldest_ms = oldest_ms
+        self._oldest_ms = oldest_ms
         self._loop = loop
         self._store = store
         self._replays = threading.Semaphore(REPLAYS_MAX)
@@ -53,7 +53,7 @@ class PastReader:
 
     def lines(self, handle: int, asked: ReadPast, sink: ReplySink) -> None:
         """Serve the verb ``past``."""
-        oldest_ms = self.oldest_ms()
+        oldest_ms = self._oldest_ms()
         since_ms = max(asked.filter.since_ms or 0, oldest_ms)
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
         body_of = partial(_page, asked.filter, oldest_ms, is_copying=self.is_copying())
@@ -64,7 +64,7 @@ class PastReader:
         handle: int,
         query: ReadGroupUsage,
         sink: ReplySink,
-        body_of: Callable[[PastAnswer], Document],
+        body_of: Callable[[PastAnswer], Document | Failure],
     ) -> None:
         """Replay the journal for the verb ``group_report``."""
         if not self._replays.acquire(blocking=False):
@@ -109,7 +109,7 @@ class PastReader:
         self._store.store.finish_erasures(on_done)
 
     def _replier[T](
-        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[T], Document]
+        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[T], Document | Failure]
     ) -> Callable[[T | StorageError], None]:
         def reply(found: T | StorageError) -> None:
             if isinstance(found, StorageError):
@@ -118,9 +118,11 @@ class PastReader:
             try:
                 body = body_of(found)
             except Exception as error:  # noqa: BLE001 - see `request_errors`
-                sink.reply(handle, fail_request(kind, error))
-                return
-            sink.reply_document(handle, kind, body)
+                body = fail_request(kind, error)
+            if isinstance(body, Failure):
+                sink.reply(handle, body)
+            else:
+                sink.reply_document(handle, kind, body)
 
         def on_done(found: T | StorageError) -> None:
             with contextlib.suppress(RuntimeError):  # The event loop has closed.

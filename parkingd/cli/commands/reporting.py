@@ -52,15 +52,9 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
     found = session.call("group_report", {key: it for key, it in period.items() if it is not None})
     if isinstance(found, Trouble):
         return session.fail(found)
-    if known := found["known_since"]:
-        text = f"the numbers begin with the journal, at {local_time(known)}"
-        session.note("known_since", text, "`journal_days` sets how long a node keeps it")
     if upgraded := found["groups_since"]:
         text = f"cars that came before {local_time(upgraded)} may lack their group"
         session.note("groups_since", text, "a node did not record groups before its upgrade")
-    if found["is_copying"]:
-        text = "cars may be missing, because this node is still copying the journal"
-        session.note("copying", text, "`wait --for past` waits for the copy")
     if session.args.format != "csv":
         return session.emit(found)
     session.write([csv_line(GROUP_COLUMNS)])

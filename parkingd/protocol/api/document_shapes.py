@@ -261,11 +261,11 @@ class GroupReport:
     since: WallMs
     until: WallMs
     known_since: WallMs | None
-    """Where the journal and the numbers begin, if that is after ``since``."""
+    """When the first counts of the car park begin, if that is after ``since``."""
     groups_since: WallMs | None
     """Cars that came before this time may lack their group, because a node recorded none."""
     is_copying: bool
-    """Whether cars may be missing, because the node is still copying the journal."""
+    """False: a node that is still copying the journal refuses the report."""
     items: tuple[GroupTraffic, ...]
 
 

@@ -243,7 +243,12 @@ class GroupUsages(NamedTuple):
     """The answer to `ReadGroupUsage`."""
 
     since_ms: int
-    """The start of the period, or of the journal if that is later."""
+    until_ms: int
+    """The period. A bound within the stored totals is moved outwards to a whole quarter-hour."""
+    known_ms: int
+    """The start of the first quarter-hour with counts; 0 if there is none."""
+    missing_ms: int
+    """The numbers lack cars from before this time; 0 if they are complete."""
     groups: list[GroupUsage]
 
 

@@ -12,7 +12,7 @@ Every function raises sqlite3.Error, and those that write need an open transacti
 
 import json
 import sqlite3
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 from typing import Final, NamedTuple
 
@@ -325,6 +325,26 @@ def first_kept(lines_before_ms: int) -> int:
     """The oldest quarter-hour whose counts are kept, if journal lines from before this time have
     expired."""
     return (lines_before_ms - KEPT_LONGER_MS) // QUARTER_MS
+
+
+def first_counted_ms(connection: sqlite3.Connection) -> int:
+    """The start of the first quarter-hour that has counts; 0 if none has."""
+    sql = "SELECT quarter FROM quarter WHERE lines ORDER BY quarter LIMIT 1"
+    return sum(quarter * QUARTER_MS for (quarter,) in connection.execute(sql))
+
+
+def closed_passages(connection: sqlite3.Connection, period: range) -> Iterator[tuple[int, int]]:
+    """Those of these quarter-hours that lack journal lines, the newest first, each with the sum of
+    its entries and exits."""
+    sql = (
+        "SELECT json_group_array(json_array(quarter, cars)) FROM (SELECT quarter,"
+        " sum(entries + exits) AS cars FROM gate_count JOIN quarter USING (quarter) WHERE is_closed"
+        " AND quarter >= ? AND quarter < ? GROUP BY quarter ORDER BY quarter DESC LIMIT ?)"
+    )
+    end, count = period.stop, READ_MS_MAX // QUARTER_MS
+    while rows := json.loads(connection.execute(sql, (period.start, end, count)).fetchone()[0]):
+        yield from sorted(rows, reverse=True)
+        end, _ = min(rows)
 
 
 def dirty_between(connection: sqlite3.Connection, first: int, last: int) -> list[int]:

@@ -24,7 +24,7 @@ from parkingd.protocol.values import past as values
 from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
 from parkingd.storage.disk.columns import signed, unsigned
-from parkingd.storage.history import journal_table, shared_lines
+from parkingd.storage.history import group_lines, group_table, journal_table, shared_lines
 from parkingd.storage.history.copies import JournalCopies
 from parkingd.storage.history.counter import UNJUDGED_SCHEMA, CountUpdater, Steps
 from parkingd.storage.history.counts_table import (
@@ -37,7 +37,6 @@ from parkingd.storage.history.counts_table import (
     put_counted_seq,
 )
 from parkingd.storage.history.erasures import ERASURE_SCHEMA, UnfinishedErasures
-from parkingd.storage.history.group_lines import read_group_usage
 from parkingd.storage.history.journal_start import shared_beginning_ms
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.history.office_lines import LatestLines, find_plates
@@ -49,7 +48,13 @@ from parkingd.storage.history.shared_lines import (
     position_of,
 )
 
-HISTORY_SCHEMA: Final = (*COUNTS_SCHEMA, *shared_lines.INDEXES, UNJUDGED_SCHEMA, ERASURE_SCHEMA)
+HISTORY_SCHEMA: Final = (
+    *COUNTS_SCHEMA,
+    *shared_lines.INDEXES,
+    UNJUDGED_SCHEMA,
+    ERASURE_SCHEMA,
+    *group_table.GROUP_SCHEMA,
+)
 """What a journal needs to be shared. The statements are idempotent."""
 
 LATEST_STEPS: Final = 8
@@ -80,6 +85,8 @@ class History:
         """The last answer, which is valid for its query until the database changes."""
         self._before_latest: Steps[None] | None = None
         self._before_expiry: Steps[None] | None = None
+        self._totalling: Steps[None] | None = None
+        """The replay that adds lines to the groups' totals. It outlasts a draft."""
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
         self._expired_quarter: int | None = None
@@ -103,6 +110,8 @@ class History:
         for any of these, its new lines must have been inserted."""
         self._counter.census = batch.census
         self._counter.shared_since_ms = batch.shared_since_ms
+        if batch.journal_moved or batch.journal_erased:
+            self._totalling = None
         for moved in batch.journal_moved:
             self._move(moved)
         for erased in batch.journal_erased:
@@ -130,7 +139,7 @@ class History:
         """Drop all cached results, because a transaction was rolled back."""
         self.on_draft_discarded()
         self._latest = LatestLines(self.connection)
-        self._counter.census = None
+        self._counter.census = self._totalling = None
         self.erasures.roll_back()
 
     def adopt(self) -> None:
@@ -138,6 +147,7 @@ class History:
         or rebuilt."""
         shared_lines.index_plates(self.connection, 1)
         self._quarters.adopt()
+        group_table.adopt(self.connection)
         if not counted_seq(self.connection):  # No line is counted. Counting is faster than judging.
             put_counted_seq(self.connection, journal_table.greatest_seq(self.connection))
             sql = f"SELECT DISTINCT at_ms / {QUARTER_MS} FROM journal"
@@ -157,16 +167,24 @@ class History:
         self.connection.execute(sql, parameters)
 
     def expire(self, before_ms: int) -> None:
-        """Do one step of expiry, which first counts all journal lines, and then deletes the lines
-        from before this wall time. `overdue_ms` is set if another step is needed."""
+        """Do one step of expiry, which first counts all journal lines, also by group, and then
+        deletes those from before this wall time. `overdue_ms` is set if another step is needed."""
         self.overdue_ms = before_ms
+        if self._totalling:
+            if _run_one_step(self._totalling):
+                self._totalling, self.must_commit = None, True
+            return
         self._before_expiry = self._before_expiry or self._counter.catch_up()
         if not _run_one_step(self._before_expiry):
             return
         self._before_expiry = None
         if self._counter.has_backlog:
             return
+        if group_lines.is_due(self.connection, before_ms):
+            self._totalling = group_lines.add_to_totals(self.connection, before_ms)
+            return
         self._counter.oldest_ms = before_ms
+        group_table.expire(self.connection, first_kept(before_ms))
         self._quarters.expire(before_ms)
         # The lines of a quarter that has changed during the pass wait for the next one.
         dirty = self._quarters.next_dirty()
@@ -245,7 +263,7 @@ class History:
                 return found._replace(begins_ms=shared_beginning_ms(self.connection))
             case values.ReadGroupUsage():
                 yield from self._counter.catch_up()
-                return (yield from read_group_usage(self.connection, query))
+                return (yield from group_lines.read_group_usage(self.connection, query))
             case values.FindPlates():
                 return (yield from find_plates(self.connection, query))
             case values.ReadLatest():

@@ -11,6 +11,7 @@ from typing import Final
 
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.history.counts_table import IS_ANCHOR, META_COUNTED, counted_seq
+from parkingd.storage.history.group_table import IS_TOTAL
 from parkingd.storage.history.journal_table import META_JOURNAL_SEQ, used_seq
 from parkingd.storage.history.shared_lines import FIRST_COPY
 from parkingd.storage.state.checksums import (
@@ -36,6 +37,8 @@ _SCANS: Final = (
     ("anchor", "quarter", IS_ANCHOR),
 )
 """The b-trees without a checksum: the table, the column that orders it, and a test of each row."""
+_TOTALS_SCAN: Final = ("group_total", "quarter", IS_TOTAL)
+"""The backups of earlier releases lack this table."""
 
 
 def check_structure(connection: sqlite3.Connection) -> None:
@@ -101,7 +104,8 @@ def check_in_steps(connection: sqlite3.Connection, checksums: Checksums) -> Iter
         raise mismatch("meta")
     for table in KEYS:
         yield from checksums.verify(table)
-    for table, column, test in _SCANS:
+    has_totals = connection.execute("PRAGMA table_info(group_total)").fetchall()
+    for table, column, test in (*_SCANS, _TOTALS_SCAN) if has_totals else _SCANS:
         sql = (
             f"SELECT count(*), max({column}), min(ok IS true) FROM (SELECT {column}, {test} AS ok"
             f" FROM {table} WHERE {column} > ? ORDER BY {column} LIMIT {STEP_ROWS})"

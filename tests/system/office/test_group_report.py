@@ -70,7 +70,7 @@ def test_every_interface_reports_the_days_of_the_car_park(lot: AttendedLot) -> N
     control = f"ipc://{node.control}"
     table = ctl_plain(*asked[:4], "40d", "--control", control, "-o", "table")
     assert "(no group)" in table.out
-    assert f"the journal, at {START - timedelta(hours=2):%Y-%m-%dT%H:%M}" in table.err
+    assert f"from {START - timedelta(hours=2):%Y-%m-%dT%H:%M}" in table.out
     with parkingd.connect(control=control) as park:
         report = park.group_report(since=START, until=END)
         assert (report.items[0].hours, report.known_since, report.groups_since) == (5.5, None, None)
@@ -115,6 +115,7 @@ def test_the_open_report_follows_when_the_node_has_copied_the_journal(cluster: C
     )
     larry = cluster.start("larry", "--office", 0, command=(sys.executable, "-c", copies_later))
     larry.wait_for("members=2", "synced")
+    assert larry.ctl("report", "--by", "group").error["code"] == "not_ready"
     url = f"https://127.0.0.1:{urlsplit(office_url(larry)).port}/"
     with Desk() as desk:
         AttendedLot([larry], url, [], "").sign_in(desk, "manager", "operator")

@@ -6,26 +6,24 @@ It must continue to the present, because only a later line shows whether a stay 
 
 A stay without an exit adds hours while its car counts as inside. Otherwise it can take the exit of
 a similar plate, by the rule of the count (`core.count.pairing`).
+
+The replay leaves out what the stored totals (`group_totals`) already include.
 """
 
-from array import array
 from bisect import bisect_left, bisect_right, insort
-from collections import defaultdict
 from collections.abc import Generator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, replace
 from itertools import chain
 from operator import attrgetter
 from typing import Final, TypeGuard
 
 from parkingd.core.count.pairing import Pairing
 from parkingd.core.count.visits import Kind, UnmatchedExit, Visit
-from parkingd.core.events.terms import group_key
+from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS
+from parkingd.protocol.history.past.group_totals import Progress, Totals
 from parkingd.protocol.history.past.verdicts import Line, replay_ms, stored_verdict
 from parkingd.protocol.values.lines import GROUP, WAS
-from parkingd.protocol.values.past import CarInside, GroupUsage
-
-BUCKET_MS: Final = 3_600_000
-"""Arrivals and departures are sorted in buckets of this length, so that no step takes long."""
+from parkingd.protocol.values.past import CarInside
 
 LEAD_MS: Final = 3 * 24 * 3_600_000
 """The replay begins this long before the period, which covers a weekend. A misread exit does not
@@ -36,6 +34,7 @@ ERASED_CANDIDATES: Final = 16
 """The exit of an erased plate finds its entry by time: among this many, and at most this much
 before the start that the exit states. A second reading moves that start."""
 
+_PASSAGES: Final = ENTRIES | EXITS
 _began: Final = attrgetter("began_ms")
 _left: Final = attrgetter("end")
 
@@ -56,41 +55,22 @@ class _Stay:
     replaced_ms: int = 0
     """When a removal or the car's next entry showed that it had left; 0 if none has."""
     is_inside: bool = False
+    is_entry_new: bool = False
+    is_end_new: bool = False
+    """Whether the stored totals have not seen its entry, or its end."""
 
     def may_have_begun(self, stated_ms: int) -> bool:
         """Whether an exit may state this start. It gives the length of a stay in whole seconds."""
         return stated_ms - self.began_ms < (ERASED_MATCH_MS if self.has_entry else 1_000)
 
 
-@dataclass(slots=True)
-class _Sums:
-    name: str
-    entries: int = 0
-    parked_ms: int = 0
-    inside: int = 0
-    inside_ms: int = 0
-    no_exit: int = 0
-    edges: dict[int, array[int]] = field(default_factory=lambda: defaultdict(lambda: array("q")))
-    """By bucket: twice the time of each departure, and that plus one for each arrival."""
-
-    def occupy(self, from_ms: int, until_ms: int) -> None:
-        self.edges[from_ms // BUCKET_MS].append(2 * from_ms + 1)
-        self.edges[until_ms // BUCKET_MS].append(2 * until_ms)
-
-    def peak(self) -> Generator[None, None, int]:
-        cars = peak = 0
-        for bucket in sorted(self.edges):
-            for edge in sorted(self.edges[bucket]):
-                cars += 1 if edge % 2 else -1
-                peak = max(peak, cars)
-            yield
-        return peak
-
-
 class GroupReplay:
     """Takes the lines from `LEAD_MS` before the period on, in `verdicts.order`."""
 
-    def __init__(self, since_ms: int, until_ms: int, inside: dict[str, CarInside]) -> None:
+    def __init__(
+        self, since_ms: int, until_ms: int, inside: dict[str, CarInside], stored: Progress
+    ) -> None:
+        self._stored = stored
         self._inside = inside
         self._since_ms = since_ms
         self._until_ms = until_ms
@@ -102,7 +82,9 @@ class GroupReplay:
         """The exits that have ended no stay of their own plate, with wall milliseconds."""
         self._have_left: set[str] = set()
         """The plates of `_inside` that have an exit since they came. It may be withdrawn."""
-        self._sums: dict[str, _Sums] = {}
+        self._new_unmatched: set[UnmatchedExit] = set()
+        """Those of `_unmatched` that the stored totals have not seen."""
+        self._totals = Totals()
 
     def add_line(self, line: Line) -> None:
         """Replay the next line."""
@@ -110,17 +92,20 @@ class GroupReplay:
         if verdict is not None and not verdict.is_counted:
             return
         plate, at_ms, group = line.plate, replay_ms(line), str(line.detail.get(GROUP) or "")
+        is_new = not self._stored.has_seen(line)
+        if line.type in _PASSAGES and (is_new or at_ms >= self._stored.until_ms):
+            self._add_passage(at_ms, group, _PASSAGES[line.type])
         match line.type:
             case "admitted" | "entered":
-                self._put(_Stay(plate, group, at_ms, has_entry=True))
+                self._put(_Stay(plate, group, at_ms, has_entry=True, is_entry_new=is_new))
             case "entry_withdrawn":
                 self._withdraw(plate, at_ms, group)
             case "corrected":
                 was = line.detail.get(WAS)
                 if stay := self._withdraw(None if was is None else str(was), at_ms, group):
-                    self._put(_Stay(plate, group, stay.began_ms, stay.has_entry))
+                    self._put(replace(stay, plate=plate, group=group, replaced_ms=0))
             case "exited" | "unmatched_exit":
-                self._add_exit(line, group)
+                self._add_exit(line, group, is_new=is_new)
             case "exit_withdrawn":
                 if stay := self._last_left.pop(line.gate, None):
                     stay.ended_ms = None
@@ -132,7 +117,12 @@ class GroupReplay:
             case _:
                 pass
 
-    def _add_exit(self, line: Line, group: str) -> None:
+    def _add_passage(self, at_ms: int, group: str, cars: int) -> None:
+        quarter = at_ms // QUARTER_MS
+        if self._since_ms // QUARTER_MS <= quarter and quarter * QUARTER_MS < self._until_ms:
+            self._totals.of(group).quarters[quarter].passages += cars
+
+    def _add_exit(self, line: Line, group: str, *, is_new: bool) -> None:
         if earlier := self._last_left.pop(line.gate, None):
             self._count(earlier)
         verdict = stored_verdict(line)
@@ -140,11 +130,14 @@ class GroupReplay:
         if ends_stay:
             stay_s = line.integer("stay_s", max(0, verdict.stay_s) if verdict else 0)
             began_ms = line.at_ms - stay_s * 1_000
-            self._last_left[line.gate] = self._end(line.plate, began_ms, group, line.at_ms)
+            stay = self._last_left[line.gate] = self._end(line.plate, began_ms, group, line.at_ms)
+            stay.is_end_new = is_new or (stay.is_entry_new and line.type == "unmatched_exit")
             if line.plate in self._inside and self._inside[line.plate].since_ms <= line.at_ms:
                 self._have_left.add(line.plate)
         elif line.type == "unmatched_exit" and _is_comparable(line.plate):
             self._unmatched.append(UnmatchedExit(line.at_ms, line.plate, line.gate or 0))
+            if is_new:
+                self._new_unmatched.add(self._unmatched[-1])
 
     def _withdraw_unmatched(self, line: Line) -> None:
         """Drop the exit that this line withdraws. Both have the same time."""
@@ -152,12 +145,12 @@ class GroupReplay:
         first = bisect_left(self._unmatched, line.at_ms, key=_left)
         self._unmatched[first:] = [it for it in self._unmatched[first:] if it != withdrawn]
 
-    def result(self) -> Generator[None, None, list[GroupUsage]]:
-        """The groups by name, and then the cars without a group. Yields between short steps."""
+    def result(self) -> Generator[None, None, Totals]:
+        """What the period adds to the stored totals. Yields between short steps."""
         for plate, car in self._inside.items():
             if plate in self._open or plate not in self._have_left:
                 stay = self._end(plate, car.since_ms, car.group, self._until_ms)
-                stay.is_inside = True
+                stay.is_inside = stay.is_end_new = True
                 self._count(stay)
             yield
         yield from self._pair_similar()
@@ -165,13 +158,9 @@ class GroupReplay:
             for stay in stays:
                 self._count(stay)
                 yield
-        rows = []
-        for key in sorted(self._sums, key=lambda it: (not it, it)):
-            it = self._sums[key]
-            peak = yield from it.peak()
-            doubts = it.inside, it.inside_ms, it.no_exit
-            rows.append(GroupUsage(it.name, it.entries, it.parked_ms, peak, *doubts))
-        return rows
+        for group in self._totals.groups():
+            yield from group.finish()
+        return self._totals
 
     def _pair_similar(self) -> Generator[None]:
         """End the stays without an exit at the exits of similar plates."""
@@ -187,7 +176,9 @@ class GroupReplay:
             pairing.update()  # One update for all exits would be a long step.
             yield
         for visit, exit_ in pairing.exit_of.items():
-            stay_of[visit].ended_ms = exit_.end
+            stay = stay_of[visit]
+            stay.ended_ms = exit_.end
+            stay.is_end_new = stay.is_entry_new or exit_ in self._new_unmatched
 
     def _replace_latest(self, plate: str | None, at_ms: int) -> None:
         if plate is not None and (stays := self._open.get(plate)):
@@ -228,18 +219,25 @@ class GroupReplay:
         )
 
     def _count(self, stay: _Stay) -> None:
-        from_ms = max(stay.began_ms, self._since_ms)
-        until_ms = from_ms if stay.ended_ms is None else min(stay.ended_ms, self._until_ms)
-        has_entered = stay.has_entry and self._since_ms <= stay.began_ms < self._until_ms
+        began_ms, ended_ms, stored_ms = stay.began_ms, stay.ended_ms, self._stored.until_ms
+        is_new = ended_ms is not None and stay.is_end_new
+        from_ms = max(began_ms, self._since_ms, 0 if is_new else stored_ms)
+        until_ms = from_ms if ended_ms is None else min(ended_ms, self._until_ms)
+        begins_here = self._since_ms <= began_ms < self._until_ms
+        is_entry_stored = began_ms < stored_ms and not stay.is_entry_new
+        has_entered = begins_here and stay.has_entry and not is_entry_stored
         if not has_entered and from_ms >= until_ms:
             return
-        key = group_key(stay.group)
-        sums = self._sums.get(key) or self._sums.setdefault(key, _Sums(stay.group))
-        sums.name = min(sums.name, stay.group)  # The spelling must not depend on the order.
-        sums.entries += has_entered
-        sums.parked_ms += until_ms - from_ms
-        sums.no_exit += stay.ended_ms is None
+        totals = self._totals.of(stay.group)
+        was_without_exit = begins_here and is_entry_stored and is_new
+        if has_entered or was_without_exit:
+            first = totals.quarters[began_ms // QUARTER_MS]
+            first.entries += has_entered
+            first.no_exit += (ended_ms is None) - was_without_exit
         if stay.is_inside:
-            sums.inside += 1
-            sums.inside_ms += until_ms - from_ms
-        sums.occupy(from_ms, max(until_ms, from_ms + 1))
+            totals.inside += 1
+            totals.inside_ms += until_ms - from_ms
+        if from_ms < until_ms:
+            totals.add_stay(from_ms, until_ms, is_in_peak=was_without_exit)
+        else:
+            totals.add_arrival(from_ms)

@@ -148,7 +148,7 @@
  * @typedef {Traffic & {begins: string}} Period
  * @typedef {List<Period> & {total: Traffic, known_since: string | null}} Report
  * @typedef {List<{group: string | null, entries: number, hours: number, peak: number,
- *   inside: number, inside_hours: number, no_exit: number}> & Coverage &
+ *   inside: number, inside_hours: number, no_exit: number}> &
  *   {groups_since: string | null}} GroupReport
  */
 

@@ -4,11 +4,11 @@ import { query } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { csvFile } from "../text/csv.js";
 import { clock, date, number } from "../text/format.js";
-import { locale, t } from "../text/translate.js";
+import { locale, lookUp, t } from "../text/translate.js";
 import { download } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { banner, card, loaded, table } from "../widgets/panels.js";
-import { coverageNote, partialName } from "./passages.js";
+import { partialName } from "./passages.js";
 
 /** @typedef {import("../api/documents.js").GroupReport} GroupReport */
 /** @typedef {GroupReport["items"][number]} Row */
@@ -24,15 +24,14 @@ const RELOAD_MS = 600_000;
 export function groupReport(period, name) {
   const result = query("group_report", period, RELOAD_MS);
   const report = result.value;
-  const hasRows = report && report.items.length > 0;
-  const isDoubtful =
-    report?.is_copying || report?.groups_since || (!hasRows && report?.known_since);
-  if (report && !isDoubtful && !report.items.some((it) => it.group)) return null;
+  const refusal = result.error && lookUp(`groups.${result.error.code}`);
+  const hasRows = !refusal && report && report.items.length > 0;
+  if (report && !report.groups_since && !report.items.some((it) => it.group)) return null;
   const save = () => report && download(fileName(name, report), csv(report.items));
   return card(
     t("groups.title"),
     hasRows && h("button", { type: "button", onclick: save }, icon("download"), t("groups.csv")),
-    loaded(result, content),
+    refusal ? banner("warn", refusal) : loaded(result, content),
   );
 }
 
@@ -40,7 +39,6 @@ export function groupReport(period, name) {
 function content(report) {
   const { items, groups_since: since } = report;
   return [
-    h("div", { hidden: !report.known_since && !report.is_copying }, coverageNote(report)),
     since && banner("warn", t("groups.since", { date: date(since), time: clock(since) })),
     items.length > 0 && [
       table(
@@ -80,8 +78,7 @@ function hours(value, useGrouping = true) {
  * @param {GroupReport} report
  */
 function fileName(name, report) {
-  const isIncomplete = report.is_copying || Boolean(report.groups_since);
-  return partialName(`groups-${name}`, { ...report, is_copying: isIncomplete });
+  return partialName(`groups-${name}`, { is_copying: Boolean(report.groups_since) });
 }
 
 /** @param {Row[]} rows */

@@ -111,6 +111,14 @@ export const REPORTS = {
     en: "A car belongs to the group that its ticket had when it came in. The hours include cars that are still inside, but not those whose exit was missed.",
     de: "Es gilt die Gruppe, die ein Fahrzeug bei der Einfahrt hatte. Die Stunden enthalten Fahrzeuge, die noch da sind, aber keine, deren Ausfahrt nicht erfasst wurde.",
   },
+  "groups.not_kept": {
+    en: "This machine lacks the groups for a part of this period. A machine that ran then may have them.",
+    de: "Diesem Rechner fehlen die Gruppen für einen Teil des Zeitraums. Ein Rechner, der damals lief, hat sie vielleicht.",
+  },
+  "groups.not_ready": {
+    en: "This machine is still copying the journal. The table appears when it has finished.",
+    de: "Dieser Rechner kopiert noch das Journal. Die Tabelle erscheint, sobald er fertig ist.",
+  },
   "groups.since": {
     en: "Cars that came before {date}, {time} may lack their group, because a machine had an older version.",
     de: "Bei Einfahrten vor dem {date}, {time} kann die Gruppe fehlen, weil ein Rechner eine ältere Version hatte.",

@@ -1,0 +1,90 @@
+"""The tables of the groups' totals (see `past.group_totals`), which last as long as the counts.
+
+    group_total      the totals of each quarter-hour and group in which something has changed
+    group_progress   one row: what they include, and the first quarter that has not expired
+
+Every function raises sqlite3.Error, and those that write need an open transaction.
+"""
+
+import json
+import sqlite3
+from collections.abc import Iterator, Sequence
+from dataclasses import fields
+from itertools import batched
+from typing import Final
+
+from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.history.past.group_totals import Progress, QuarterTotals, Row
+from parkingd.storage.disk.failures import decoding
+from parkingd.storage.disk.statements import insert_rows
+from parkingd.storage.history.journal_table import greatest_seq
+from parkingd.storage.history.shared_lines import last_copy
+
+_NUMBERS: Final = tuple(it.name for it in fields(QuarterTotals))
+
+GROUP_SCHEMA: Final = (
+    "CREATE TABLE IF NOT EXISTS group_total (quarter INTEGER NOT NULL, name TEXT NOT NULL, "
+    + "".join(f"{it} INTEGER NOT NULL, " for it in _NUMBERS)
+    + "PRIMARY KEY (quarter, name)) WITHOUT ROWID",
+    "CREATE TABLE IF NOT EXISTS group_progress (one INTEGER PRIMARY KEY, until_ms INTEGER NOT NULL,"
+    " own_seq INTEGER NOT NULL, copy_seq INTEGER NOT NULL, first_quarter INTEGER NOT NULL)",
+)
+GROUP_TABLES: Final = ("group_total", "group_progress")
+
+IS_TOTAL: Final = f"typeof(name) = 'text' AND typeof({' + '.join(_NUMBERS)}) = 'integer'"
+"""Whether a row of ``group_total`` is well-formed."""
+
+PAGE_ROWS: Final = 500
+
+_ADD: Final = "ON CONFLICT (quarter, name) DO UPDATE SET " + ", ".join(
+    f"{it} = {it} + excluded.{it}" for it in _NUMBERS
+)
+_PAGE: Final = f"""
+SELECT json_group_array(json_array(quarter, name, {", ".join(_NUMBERS)})) FROM
+(SELECT * FROM group_total WHERE (quarter, name) > (?, ?) ORDER BY quarter, name LIMIT ?)
+"""
+
+
+def progress(connection: sqlite3.Connection) -> Progress:
+    """What the totals include."""
+    sql = "SELECT until_ms, own_seq, copy_seq FROM group_progress"
+    with decoding("the progress of the groups' totals"):
+        return Progress(*map(int, connection.execute(sql).fetchone() or ()))
+
+
+def first_quarter(connection: sqlite3.Connection) -> int:
+    """The quarter-hour before which totals have expired; 0 if none has."""
+    sql = "SELECT ifnull(max(first_quarter), 0) FROM group_progress"
+    return int(connection.execute(sql).fetchone()[0])
+
+
+def add(connection: sqlite3.Connection, rows: Sequence[Row], reached: Progress) -> None:
+    """Add these totals to the stored ones, which then have reached this progress."""
+    for some in batched(rows, PAGE_ROWS, strict=False):
+        insert_rows(connection, "group_total", some, upsert=_ADD)
+    insert_rows(connection, "group_progress", [(1, *reached, first_quarter(connection))])
+
+
+def pages(connection: sqlite3.Connection, first: int) -> Iterator[list[Row]]:
+    """The totals from this quarter-hour on."""
+    after: tuple[int, str | bytes] = first - 1, b""  # A blob is greater than every text.
+    while rows := json.loads(connection.execute(_PAGE, (*after, PAGE_ROWS)).fetchone()[0]):
+        yield rows
+        after = max((quarter, name) for quarter, name, *_ in rows)
+
+
+def expire(connection: sqlite3.Connection, first: int) -> None:
+    """Delete the totals from before this quarter-hour."""
+    expired = "FROM group_total WHERE quarter < ?1"
+    has_cars = f"EXISTS (SELECT 1 {expired} AND passages)"
+    connection.execute(f"UPDATE group_progress SET first_quarter = ?1 WHERE {has_cars}", (first,))
+    connection.execute(f"DELETE {expired}", (first,))
+
+
+def adopt(connection: sqlite3.Connection) -> None:
+    """Take over totals that have survived damage. If their progress is lost, they are taken to
+    include every line of their time, which must not be added again."""
+    (last,) = connection.execute("SELECT max(quarter) FROM group_total").fetchone()
+    if last is not None and progress(connection) == Progress():
+        seqs = greatest_seq(connection), last_copy(connection)
+        add(connection, (), Progress((last + 1) * QUARTER_MS, *seqs))
