@@ -110,7 +110,7 @@ OPTIONS: Final = (
     Option("journal_days", "--journal-days", "PARKINGD_JOURNAL_DAYS", "N", "Files",
            "Days after which the journal deletes an event, because plates are personal data. "
            "Traffic counts are kept for another 400 days. A longer journal slows each start.",
-           str(DEFAULT_JOURNAL_DAYS)),
+           f"the last value given, or {DEFAULT_JOURNAL_DAYS}"),
     Option("backup_dir", "--backup-dir", "PARKINGD_BACKUP_DIR", "DIR", "Files",
            "Directory for a verified backup every day, preferably on another disk. The last seven "
            f"are kept; {NO_BACKUPS} turns them off.",

@@ -52,8 +52,10 @@ class CurrentStore:
         loop: asyncio.AbstractEventLoop,
         data_dir: DataDir | None,
         on_fact: Callable[[Fact], None],
+        journal_days: int | None = None,
     ) -> None:
-        """``on_fact`` is called in the loop."""
+        """``on_fact`` is called in the loop. ``journal_days``: the setting, if it is given."""
+        self._journal_days = journal_days
         self._loop = loop
         self._data_dir = data_dir
         self._on_fact = on_fact
@@ -85,7 +87,11 @@ class CurrentStore:
         else:
             remove_staged(self._data_dir.path / _OUTGOING)
             self._store, stored = SqliteStore.open(
-                self._data_dir, wall_ms=wall_ms(), on_fact=self._reported, damage=damage
+                self._data_dir,
+                wall_ms=wall_ms(),
+                on_fact=self._reported,
+                damage=damage,
+                journal_days=self._journal_days,
             )
         for warning in stored.warnings:
             _log.warning("storage", extra={"values": {"warning": warning.text}})

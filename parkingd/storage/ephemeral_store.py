@@ -8,6 +8,7 @@ from parkingd.protocol.api.facts import Persisted
 from parkingd.protocol.values.past import PastQuery
 from parkingd.storage.backup.backup import OnBackup
 from parkingd.storage.disk.data_dir import new_journal_name, new_replica_id
+from parkingd.storage.history.journal_numbers import seq_of_clock
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.store import OnCounts, OnErased, OnFact, OnLines, OnPast
 
@@ -22,6 +23,7 @@ class EphemeralStore:
 
     def __init__(self, on_fact: OnFact) -> None:
         self._on_fact = on_fact
+        self.journal_days: int | None = None
         self.queued = 0
 
     @classmethod
@@ -36,6 +38,8 @@ class EphemeralStore:
             replica=new_replica_id(wall_ms),
             incarnation=wall_ms,
             fresh=True,
+            journal_seq=seq_of_clock(wall_ms),
+            journal_gaps=((0, seq_of_clock(wall_ms)),),
             journal=new_journal_name(),
         )
         return cls(on_fact), state

@@ -64,6 +64,7 @@ from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.counts_table import Counts
 from parkingd.storage.history.history import History
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
+from parkingd.storage.history.retention import settle_days
 from parkingd.storage.maintenance import Maintenance
 from parkingd.storage.state.database import Database
 from parkingd.system.pace import Pace
@@ -128,6 +129,8 @@ class SqliteStore:
     def __init__(self, database: Database, data_dir: DataDir, on_fact: OnFact) -> None:
         self.pending = database.pending
         """The packed stays of an unfinished merge: see `migrations.unfinished_merge`."""
+        self.journal_days: int | None = None
+        """See `history.retention`."""
         self._database = database
         self._data_dir = data_dir
         self._on_fact = on_fact
@@ -159,7 +162,13 @@ class SqliteStore:
 
     @classmethod
     def open(
-        cls, data_dir: DataDir, *, wall_ms: int, on_fact: OnFact, damage: str | None = None
+        cls,
+        data_dir: DataDir,
+        *,
+        wall_ms: int,
+        on_fact: OnFact,
+        damage: str | None = None,
+        journal_days: int | None = None,
     ) -> tuple[SqliteStore, StoredState]:
         """Load what is stored and commit a new incarnation: see `replica_ids.open_latest`.
 
@@ -172,6 +181,13 @@ class SqliteStore:
         """
         database, state = open_latest(data_dir, wall_ms=wall_ms, damage=damage)
         store = cls(database, data_dir, on_fact)
+        try:
+            database.begin()
+            store.journal_days = settle_days(database.connection, journal_days)
+            database.commit()
+        except sqlite3.Error as error:
+            database.close()
+            raise unusable(database.path, error) from error
         store._thread.start()
         return store, state
 

@@ -77,14 +77,14 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
         ).rowcount
         stored.execute("DELETE FROM meta WHERE key = 'dating'")  # The machine was off for a week.
         stored.commit()
-    assert old == entered["seq"]
+    assert begin["gaps"] == [[0, entered["seq"] - old]]
     gary = cluster.start("gary", "--journal-days", "7")
     client = gary.client()
     until(lambda: read(client, after=0)["missed"] == old, "the old lines are deleted")
     kept = read(client, after=0)
-    assert kept["items"][0]["seq"] == old + 1
+    assert kept["items"][0]["seq"] == entered["seq"] + 1
     assert kept["last"] >= last
-    assert read(client, after=old - 1)["missed"] == 1
+    assert read(client, after=entered["seq"] - 1)["missed"] == 1
     assert read(client, after=0, types=["entered"])["items"] == []
     asked = ("report", "--by", "day", "--since", "30d")
     days = gary.read(*asked)["items"]

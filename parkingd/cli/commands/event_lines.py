@@ -17,7 +17,7 @@ from parkingd.protocol.api.event_types import EVENT_TYPES
 
 COLUMNS: Final = ("seq", "time", "type", "plate", "gate", "member", "detail")
 
-_WIDTHS: Final = (5, 24, 14, 8, 4, 6, 0)
+_WIDTHS: Final = (13, 24, 14, 8, 4, 6, 0)
 """The initial column widths of a table."""
 
 _TIME: Final = COLUMNS.index("time")

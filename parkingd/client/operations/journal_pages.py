@@ -5,21 +5,14 @@ reader delays no one: the daemon reports how many events the reader has missed. 
 follows the journal long-polls, and the daemon replies when there is a new event.
 
 When the daemon stops, the reader retries for up to `reconnect_s` and then resumes at its cursor,
-because sequence numbers survive restarts. The numbers become invalid in two cases:
+because a journal never uses a number twice, not even after a restore or on a new disk.
 
-- The daemon has a new data directory. The journal id then changes.
-- An older backup was restored. The last event that was read then no longer matches.
-
-In both cases the reader reports a reset and starts from the first event. A new or restored journal
-may contain events that the reader has handled already, and a hook must not open a barrier for them
-again. So the reader skips all events that are older than the last page that it read.
-
-Invariants: every wait is bounded; sequence numbers increase unless a reset is reported.
+Invariants: every wait is bounded; sequence numbers increase.
 """
 
 import time
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Final, NamedTuple, Protocol
 
 from parkingd.client.control.client import (
@@ -33,6 +26,7 @@ from parkingd.client.control.client import (
 from parkingd.formats.control.control_wire import Reply
 from parkingd.formats.documents.document_values import API, Document, rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
+from parkingd.protocol.api.outcomes import ErrorCode
 
 PAGE_EVENTS: Final = 500
 """The number of events in a page. That is about 100 KiB: enough to read a month in seconds, with
@@ -51,12 +45,6 @@ RETRY_S_MAX: Final = 0.5
 WINDOW_EVENTS: Final = 1_000
 WINDOW_GROWTH: Final = 4
 """The search for the newest events starts with this window, which grows by this factor."""
-
-CATCH_UP_S: Final = 600
-"""For this long after a reset, an old event is taken for a replay. Later it is an imported row."""
-
-BEGUN_ANEW: Final = "begun_anew"
-"""The code of the notice that a reader's cursor belongs to another journal."""
 
 _TRANSIENT: Final = (CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT)
 
@@ -92,6 +80,9 @@ class Page(NamedTuple):
     """The node that answered, and when."""
     known_since: str | None = None
     """On the first page: where the journal begins, if the selected period begins earlier."""
+    snapshot: int | None = None
+    gaps: Sequence[Sequence[int]] = ()
+    """See `document_shapes.EventList`."""
 
 
 class Reader(Protocol):
@@ -121,15 +112,14 @@ class JournalScan:
     def __init__(self, ask: Callable[[int | None, int, int], Page | Trouble]) -> None:
         """``ask(after, limit, wait_s)`` fetches one page."""
         self._ask = ask
-        self._followed: str | None = None
-        """The id of the journal that the cursor refers to; None if not yet known."""
+        self._gaps: Sequence[Sequence[int]] = ()
 
     def end(self) -> int | Trouble:
         """The highest sequence number that the journal has assigned; 0 if none."""
         page = self._ask(None, 1, 0)
         if isinstance(page, Trouble):
             return page
-        self._followed = page.journal
+        self._gaps = page.gaps
         return page.last
 
     def pages(self, after: int, last: int) -> Iterator[Page | Trouble]:
@@ -152,20 +142,26 @@ class JournalScan:
         window = max(WINDOW_EVENTS, count)
         while True:
             found: deque[Document] = deque(maxlen=count)
-            after = max(0, last - window)
-            known_since = None
+            after = self._before(last, window)
+            known_since, journal = None, ""
             for page in self.pages(after, last):
                 if isinstance(page, Trouble):
                     yield page
                     return
                 found.extend(page.events)
-                known_since = known_since or page.known_since
+                known_since, journal = known_since or page.known_since, page.journal
             if len(found) == count or after == 0:
-                yield Page(
-                    list(found), 0, last, 0, last, self._followed or "", known_since=known_since
-                )
+                yield Page(list(found), 0, last, 0, last, journal, known_since=known_since)
                 return
             window *= WINDOW_GROWTH
+
+    def _before(self, last: int, count: int) -> int:
+        """The cursor before the ``count`` events up to ``last``."""
+        after = last - count
+        for before_gap, end in reversed(self._gaps):
+            if after <= end <= last:
+                after -= end - before_gap
+        return max(0, after)
 
 
 class JournalPages(JournalScan):
@@ -179,21 +175,14 @@ class JournalPages(JournalScan):
         self.watches_output = True
         """Whether to raise BrokenPipeError as soon as the output is no longer read."""
         self.corrects_times = False
-        """Whether to correct the timestamps that came from a wrong clock. Must be off when
-        following the journal, because a restore is detected by the timestamp of the last event."""
+        """Whether to correct the timestamps that came from a wrong clock."""
 
     def follow(self, after: int) -> Iterator[Page | Trouble]:
         """Yield pages of new events indefinitely. A Trouble ends the sequence."""
         wait_s = 0  # The first request returns at once, to validate the cursor.
         outage = _Outage(self._session, self._reconnect_s)
-        last_event: Document | None = None
-        read_at = ""  # The node's time of the last page.
-        news_since = ""  # After a reset, the events before this time are skipped.
-        caught_up_s = 0.0  # When that skipping ends.
         while True:
-            # After an outage, fetch the last event again to detect a restore from backup.
-            known = last_event if outage.is_ongoing else None
-            page = self._ask(known["seq"] - 1 if known else after, PAGE_EVENTS, wait_s)
+            page = self._ask(after, PAGE_EVENTS, wait_s)
             if isinstance(page, Trouble):
                 if outage.should_give_up(page, after):
                     yield outage.final_error
@@ -204,29 +193,15 @@ class JournalPages(JournalScan):
                 wait_s = 0
                 continue
             outage.end(after)
-            resumed = _continued(page, after, known)
-            is_same = self._followed in (None, page.journal)
-            self._followed = page.journal
-            if resumed is None or (after and not is_same):
-                self._session.note(
-                    BEGUN_ANEW,
-                    f"event {after} is not in this journal: it was reset",
-                    "continuing with its " + ("new events" if read_at else "first event"),
-                )
-                after = 0
-                last_event = None
-                wait_s = 0
-                news_since = read_at
-                caught_up_s = time.monotonic() + CATCH_UP_S
-                continue
-            if time.monotonic() >= caught_up_s or page.at < news_since:  # Or a clock was wrong.
-                news_since = ""
-            yield resumed._replace(events=[it for it in resumed.events if it["time"] >= news_since])
-            read_at = page.at
-            after = resumed.next_after
-            wait_s = WAIT_S
-            if resumed.events:
-                last_event = resumed.events[-1]
+            if page.last < after:
+                reason = f"this journal ends with event {page.last}, and never had event {after}"
+                yield Trouble(ErrorCode.USAGE, reason, "resume on the node that gave that number")
+                return
+            if page.snapshot and after:
+                text = f"at event {page.snapshot} the node caught up by a snapshot, without events"
+                self._session.note("snapshot", text, "`log --shared` lists the cars of that time")
+            yield page
+            after, wait_s = page.next_after, WAIT_S
 
     def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
         until_s = time.monotonic() + wait_s + self._session.timeout_s
@@ -294,22 +269,6 @@ class _Outage:
         self.is_ongoing, self._retry_s = False, RETRY_S_MIN
 
 
-def _continued(page: Page, after: int, known: Document | None) -> Page | None:
-    """The page reduced to events above ``after``; None if the journal was reset or restored.
-
-    ``known``: the last event that was read, with which the page should begin.
-    """
-    if page.last < after:
-        return None
-    missed = max(0, page.after + page.missed - after)
-    if known is not None and not page.missed:  # Otherwise the known event has expired.
-        first = page.events[0] if page.events else {}
-        if (first.get("seq"), first.get("time")) != (known["seq"], known["time"]):
-            return None
-    events = [event for event in page.events if event["seq"] > after]
-    return page._replace(events=events, after=after, missed=missed)
-
-
 def _page_of(reply: Reply, items: Iterable[Document], after: int) -> Page:
     body = reply.body
     at = rfc3339(reply.at_ms)
@@ -317,9 +276,8 @@ def _page_of(reply: Reply, items: Iterable[Document], after: int) -> Page:
     events = [shared | item for item in items]
     next_after = max(after, int(body["next"]))
     missed, last, journal = int(body["missed"]), int(body["last"]), str(body.get("journal", ""))
-    return Page(
-        events, after, next_after, missed, last, journal, reply.node, at, body.get("known_since")
-    )
+    notes = body.get("known_since"), body.get("snapshot"), body.get("gaps", ())
+    return Page(events, after, next_after, missed, last, journal, reply.node, at, *notes)
 
 
 def missed_event(page: Page) -> Document:

@@ -24,11 +24,9 @@ from typing import Any, Final
 from parkingd.formats.documents.car_events import DAY_MS, MOVES, count_change
 from parkingd.formats.documents.quarters import GateCount, LotCount
 from parkingd.formats.documents.time_corrections import corrected_events, wall_ms_of
-from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS
+from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS, SNAPSHOT_JOINED
 
-JOINED: Final = "snapshot_joined"
-
-COUNTED: Final = (*MOVES, JOINED)
+COUNTED: Final = (*MOVES, SNAPSHOT_JOINED)
 """The event types that are counted, for use as a filter of the journal."""
 
 
@@ -91,7 +89,7 @@ class LastDay:
 
     def _count(self, event: Mapping[str, Any]) -> None:
         at_ms = wall_ms_of(event)
-        if event["type"] == JOINED:
+        if event["type"] == SNAPSHOT_JOINED:
             self._joined_ms = max(self._joined_ms, at_ms)
             return
         self._begun_ms = min(self._begun_ms or at_ms, at_ms)

@@ -663,3 +663,7 @@ class EventList:
     """``[seq, milliseconds]`` for each item that happened that much later than its ``time``."""
     known_since: Omitted[WallMs] = None
     """With ``after`` 0: where the journal begins, if the period of the request begins earlier."""
+    snapshot: Omitted[int] = None
+    """The last ``snapshot_joined`` up to ``next``, whatever the filter. Its cars have no events."""
+    gaps: Omitted[tuple[tuple[int, ...], ...]] = None
+    """Without ``after``: ``[after, last]`` for each range of numbers that the journal skips."""

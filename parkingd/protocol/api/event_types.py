@@ -19,6 +19,7 @@ AT_BARRIER: Final = (BARRIER_REOPENED, BARRIER_FAILED, BARRIER_OPENED, BARRIER_S
 NO_DECISION: Final = "no_decision"
 """The reason of a `BARRIER_FAILED` whose car was not decided and stored in time."""
 RECOUNTED: Final = "recounted"
+SNAPSHOT_JOINED: Final = "snapshot_joined"
 QUARTER_MS: Final = 900_000
 """Cars are counted for each quarter of an hour."""
 
@@ -65,7 +66,7 @@ EVENT_TYPES: Final = (
     "replica_joined",
     "replica_forgotten",
     "replica_returned",
-    "snapshot_joined",
+    SNAPSHOT_JOINED,
     "warning",
     "warning_ended",
     "notice",

@@ -25,6 +25,7 @@ from parkingd.storage.disk.files import (
     replace_damaged,
 )
 from parkingd.storage.history.counts_table import COUNT_TABLES, META_COUNTED, restore_progress
+from parkingd.storage.history.group_table import GROUP_TABLES
 from parkingd.storage.history.journal_table import (
     META_JOURNAL_SEQ,
     STORE_JOURNAL,
@@ -55,12 +56,18 @@ _TABLES_BY_TYPES: Final[dict[tuple[type, ...], str]] = {
     (int,) * 6 + (str,): "quarter",
     (int, str): "anchor",
     (int, str, int, int, int): "erasure",
+    (int, str) + (int,) * 6: "group_total",
+    (int,) * 5: "group_progress",
+    (int, int, str): "journal_gap",
+    (str, int): "retention",
     (int, int): "journal_time",
 }
 
 _IN_MEMORY: Final = frozenset(("run", "record", "request", "journal_time"))
 """The tables from which a running node needs nothing."""
-_HISTORY_TABLES: Final = frozenset(("journal", "erasure", *COUNT_TABLES))
+_HISTORY_TABLES: Final = frozenset(
+    ("journal", "journal_gap", "retention", "erasure", *COUNT_TABLES, *GROUP_TABLES)
+)
 
 STORE_DAMAGE: Final = "damage"
 STORE_ASIDE: Final = "damaged_file"

@@ -19,7 +19,8 @@ from parkingd.storage.damage.rebuild import STORE_ASIDE, STORE_DAMAGE, rebuild_a
 from parkingd.storage.disk.data_dir import DataDir, new_journal_name
 from parkingd.storage.disk.failures import is_damage
 from parkingd.storage.disk.files import recover_replacement
-from parkingd.storage.history.journal_table import STORE_JOURNAL
+from parkingd.storage.history.journal_numbers import skip_used, stored_gaps
+from parkingd.storage.history.journal_table import STORE_JOURNAL, greatest_seq
 from parkingd.storage.state.checksums import STORE_CHECKSUM
 from parkingd.storage.state.database import Contents, Database
 from parkingd.storage.state.wal_file import hides_commits
@@ -104,6 +105,9 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         if reason is not None:
             warnings.append(WarningKind.NEW_REPLICA_ID.of(reason=reason))
         identity = data_dir.renew_identity(wall_ms)
+        database.begin()
+        skip_used(database.connection, identity.replica, wall_ms)
+        database.commit()
     journal = own.get(STORE_JOURNAL) or new_journal_name()
     incarnation = max(wall_ms, _incarnation(own) + 1, data_dir.incarnation + 1)
     lot = contents.meta.get(META_LOT)
@@ -126,13 +130,15 @@ def _start(database: Database, contents: Contents, data_dir: DataDir, wall_ms: i
         incarnation=incarnation,
         fresh=not (contents.runs or contents.records or contents.requests or contents.meta),
         is_lost=is_lost,
+        is_restored=is_restored,
         is_id_old=is_id_old,
         is_verified=STORE_CHECKSUM in own,
         runs=contents.runs,
         records=contents.records,
         requests=contents.requests,
         meta=contents.meta | mark,
-        journal_seq=contents.journal_seq,
+        journal_seq=greatest_seq(database.connection),
+        journal_gaps=stored_gaps(database.connection),
         journal=journal,
         warnings=tuple(warnings),
     )

@@ -46,19 +46,23 @@ class _OwnPlates:
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
         self._buckets: bytearray | None = None
-        self._seq = 0
+        self._seq = self._lines = 0
 
     def update(self) -> None:
         """Add the lines since the last call."""
-        last = journal_table.greatest_seq(self._connection)
-        if last > YOUNG_LINES_MAX:
+        sql = (
+            "SELECT max(seq), count(*), group_concat(plate, ' ') FROM"
+            " (SELECT seq, plate FROM journal WHERE seq > ? ORDER BY seq LIMIT ?)"
+        )
+        room = YOUNG_LINES_MAX + 1 - self._lines
+        last, count, plates = self._connection.execute(sql, (self._seq, room)).fetchone()
+        self._seq, self._lines = last or self._seq, self._lines + count
+        if self._lines > YOUNG_LINES_MAX:
             self._buckets = None
             return
         self._buckets = self._buckets or bytearray(_PLATE_BUCKETS)
-        sql = "SELECT group_concat(plate, ' ') FROM journal WHERE seq > ?"
-        for plate in (self._connection.execute(sql, (self._seq,)).fetchone()[0] or "").split():
+        for plate in (plates or "").split():
             self._buckets[crc32(plate.encode()) % _PLATE_BUCKETS] = 1
-        self._seq = last
 
     def may_affect(self, line: Line) -> bool:
         """Whether this journal line of another node and a line of this node may affect how the

@@ -136,9 +136,11 @@ class UnfinishedErasures:
         expiry: a gap in the lines of a plate would change the verdicts after it."""
         connection, counter = self._connection, self._counter
         indexed = counted_seq(connection)
-        while journal_table.greatest_seq(connection) - indexed > LINES_INDEXED_MAX:
-            index_plates(connection, indexed + 1, indexed + LINES_INDEXED_MAX)
-            indexed += LINES_INDEXED_MAX
+        while first := journal_table.next_seq(connection, indexed):
+            if journal_table.greatest_seq(connection) - first < LINES_INDEXED_MAX:
+                break
+            indexed = first + LINES_INDEXED_MAX - 1
+            index_plates(connection, first, indexed)
             counter.must_commit = True
             yield
         for start in range(0, len(seqs), LINES_REWRITTEN_MAX):

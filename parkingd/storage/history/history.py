@@ -37,10 +37,12 @@ from parkingd.storage.history.counts_table import (
     put_counted_seq,
 )
 from parkingd.storage.history.erasures import ERASURE_SCHEMA, UnfinishedErasures
+from parkingd.storage.history.journal_numbers import GAP_SCHEMA
 from parkingd.storage.history.journal_start import shared_beginning_ms
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.history.office_lines import LatestLines, find_plates
 from parkingd.storage.history.past_search import read_past
+from parkingd.storage.history.retention import RETENTION_SCHEMA
 from parkingd.storage.history.shared_lines import (
     FIRST_COPY,
     IS_SHARED,
@@ -53,6 +55,8 @@ HISTORY_SCHEMA: Final = (
     *shared_lines.INDEXES,
     UNJUDGED_SCHEMA,
     ERASURE_SCHEMA,
+    GAP_SCHEMA,
+    RETENTION_SCHEMA,
     *group_table.GROUP_SCHEMA,
 )
 """What a journal needs to be shared. The statements are idempotent."""

@@ -6,7 +6,7 @@ by slice. If no line matches, the request waits until one arrives or its timeout
 keeps no state for a reader between two requests, so a slow or vanished reader costs nothing. If
 lines after the reader's position have expired, the reply says how many the reader has missed.
 
-Lines reach memory when they are on the disk, in order and without a gap, so that ``last`` and
+Lines reach memory when they are on the disk, in order, so that ``last`` and
 ``next`` mean the same after a restart.
 
 Invariants: every request is answered exactly once, at the latest when the `JournalReader` is
@@ -28,7 +28,7 @@ from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, dot_document, rfc3339
 from parkingd.protocol.api.commands import ReadJournal
-from parkingd.protocol.api.event_types import DENIED
+from parkingd.protocol.api.event_types import DENIED, SNAPSHOT_JOINED
 from parkingd.protocol.api.outcomes import ErrorCode, Failure
 from parkingd.protocol.values.lines import (
     AHEAD,
@@ -43,6 +43,7 @@ from parkingd.protocol.values.lines import (
     MovedLines,
     Occurrence,
 )
+from parkingd.storage.history.journal_numbers import Gaps, used_between
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.system.request_errors import fail_request
 
@@ -93,6 +94,8 @@ class _Reader:
     """How many lines the reader has missed; None: not known yet."""
     begins_ms: int | None = None
     """The wall time at which the journal begins, if the disk has reported it."""
+    snapshot: int | None = None
+    """The last `SNAPSHOT_JOINED` that was scanned."""
     until: asyncio.TimerHandle | None = None
     begun_s: float = 0.0
     """When the request arrived, by the clock of the event loop."""
@@ -110,6 +113,7 @@ class JournalReader:
         sink: ReplySink,
         name: str,
         last_seq: int,
+        gaps: Gaps = (),
     ) -> None:
         """``store``: returns the present store. ``name``: the name of the journal. ``last_seq``:
         the greatest line number on the disk at the start."""
@@ -117,6 +121,7 @@ class JournalReader:
         self._store = store
         self._sink = sink
         self._name = name
+        self._gaps = gaps
         self._ring: deque[Occurrence] = deque(maxlen=RING_LINES)
         self._last = last_seq
         self._before_ms = 0
@@ -184,7 +189,7 @@ class JournalReader:
             return
         after = self._last if request.after is None else request.after
         reader = _Reader(handle, request, after, [], begun_s=self._loop.time())
-        if after > self._last:  # The position belongs to an older journal that was lost.
+        if after > self._last:  # The position belongs to another node.
             self._reply(reader, next_=0)
             return
         self._reading[handle] = reader
@@ -223,9 +228,11 @@ class JournalReader:
             if len(reader.found) >= reader.request.limit:
                 break
             reader.position = line.seq
+            if line.type == SNAPSHOT_JOINED:
+                reader.snapshot = line.seq
             if self._matches(line, reader.request.filter):
                 reader.found.append(line)
-        if reader.found or not reader.request.wait_s:
+        if reader.found or reader.snapshot or not reader.request.wait_s:
             self._reply(reader)
         elif reader.until is None:
             del self._reading[reader.handle]
@@ -264,10 +271,11 @@ class JournalReader:
             return
         oldest = self._first if found.oldest is None else found.oldest
         if reader.missed is None:
-            reader.missed = max(0, oldest - 1 - reader.position)
+            reader.missed = used_between(self._gaps, reader.position, oldest - 1)
             reader.begins_ms = found.begins_ms
         reader.found += (line for line in found.lines if line.at_ms >= self._before_ms)
         reader.position = max(reader.position, found.upto)
+        reader.snapshot = found.snapshot or reader.snapshot
         is_late = self._loop.time() - reader.begun_s >= READ_S_MAX
         if is_late or len(reader.found) >= reader.request.limit:
             self._reply(reader)
@@ -301,6 +309,10 @@ class JournalReader:
         }
         if moved:
             body["moved"] = moved
+        if reader.snapshot:
+            body["snapshot"] = reader.snapshot
+        if reader.request.after is None and self._gaps:
+            body["gaps"] = list(map(list, self._gaps))
         begins_ms = self._beginning_ms(reader)
         if reader.request.after == 0 and reader.request.filter.begins_before(begins_ms):
             body["known_since"] = rfc3339(begins_ms)

@@ -13,7 +13,7 @@ from typing import Final
 
 from parkingd.core.events.erased import erased_among
 from parkingd.core.plates.normalization import may_be_same_car, without_region
-from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
+from parkingd.protocol.api.event_types import DENIED, QUARTER_MS, SNAPSHOT_JOINED
 from parkingd.protocol.history.past.merging import LAST_MOVES, LAST_MS, MOVES, NAMED_LATER
 from parkingd.protocol.history.past.verdicts import VERDICT, placeholder_name
 from parkingd.protocol.values.lines import (
@@ -44,8 +44,8 @@ INTERNAL_DETAILS: Final = (VERDICT, MOVES, LAST_MS, LAST_MOVES, NAMED_LATER, DUP
 """The detail keys that only the store uses."""
 
 META_JOURNAL_SEQ: Final = "journal_seq"
-"""A key in ``meta``: the greatest line number when lines were last deleted, so that no number is
-used twice."""
+"""A key in ``meta``: the greatest line number when lines were last deleted or skipped, so that no
+number is used twice."""
 
 STORE_JOURNAL: Final = "journal"
 """A key in ``store``: the journal's name."""
@@ -96,6 +96,8 @@ class LineSlice:
     oldest: int | None
     begins_ms: int | None = None
     """The wall time at which the journal begins. Only the first slice of a period has it."""
+    snapshot: int | None = None
+    """The last `SNAPSHOT_JOINED` among the scanned lines, whatever the filter."""
 
 
 def _row(line: Occurrence, suffix: str) -> LineRow:
@@ -134,7 +136,7 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
     begins_ms = own_beginning_ms(connection) if is_first else None
     if oldest is None or oldest > query.upto:
         return LineSlice((), query.upto, oldest, begins_ms)
-    first = max(query.after + 1, oldest)
+    first = next_seq(connection, query.after) or query.upto + 1
     last = min(query.upto, first + LINES_READ_MAX - 1)
     where, parameters = filter_conditions(connection, query.filter)
     conditions = " AND ".join([*where, "seq BETWEEN ? AND ?"])
@@ -143,7 +145,16 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
         rows = connection.execute(sql, [*parameters, first, last, query.limit])
         lines = tuple(map(_published, map(_line, rows)))
     upto = lines[-1].seq if len(lines) == query.limit else last
-    return LineSlice(lines, upto, oldest, begins_ms)
+    sql = "SELECT max(seq) FROM journal WHERE seq BETWEEN ? AND ? AND type = ?"
+    (snapshot,) = connection.execute(sql, (first, upto, SNAPSHOT_JOINED)).fetchone()
+    return LineSlice(lines, upto, oldest, begins_ms, snapshot)
+
+
+def next_seq(connection: sqlite3.Connection, after: int) -> int | None:
+    """The number of the first line above this one, which may lie beyond a long gap."""
+    sql = "SELECT min(seq) FROM journal WHERE seq > ?"
+    seq: int | None = connection.execute(sql, (after,)).fetchone()[0]
+    return seq
 
 
 def filter_conditions(

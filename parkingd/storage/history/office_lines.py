@@ -9,7 +9,7 @@ import sqlite3
 from collections import defaultdict
 from collections.abc import Iterator
 from heapq import nlargest
-from itertools import chain, starmap
+from itertools import chain
 from operator import itemgetter
 from typing import Any, Final
 
@@ -81,7 +81,7 @@ class LatestLines:
             self._scanned = yield from self._scan_counted(since_ms)
         ranges = _seq_ranges(connection)
         for (first, last), scanned in zip(ranges, self._scanned, strict=True):
-            for block in _blocks(max(first, scanned + 1), last):
+            for block in _blocks(connection, max(first, scanned + 1), last):
                 self._scan("seq BETWEEN ? AND ?", *block)
                 yield
         self._scanned = [last for _, last in ranges]
@@ -145,7 +145,7 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
     by block. Then search the blocks, the newest first, and fetch only those lines that can improve
     the result."""
     blocks = []
-    for first, last in chain.from_iterable(starmap(_blocks, _seq_ranges(connection))):
+    for first, last in chain(*(_blocks(connection, *it) for it in _seq_ranges(connection))):
         with decoding("a line of the journal"):
             newest_ms, plates = connection.execute(_PLATES, (first, last)).fetchone()
         if plates:
@@ -183,10 +183,12 @@ def _seq_ranges(connection: sqlite3.Connection) -> list[tuple[int, int]]:
     return ranges
 
 
-def _blocks(first: int, last: int) -> Iterator[tuple[int, int]]:
-    """These seqs in ranges of `BLOCK_LINES`, the last first."""
-    for end in range(last, first - 1, -BLOCK_LINES):
-        yield max(first, end - BLOCK_LINES + 1), end
+def _blocks(connection: sqlite3.Connection, first: int, last: int) -> Iterator[tuple[int, int]]:
+    """These seqs in ranges of `BLOCK_LINES`, the last first. Gaps are skipped."""
+    sql = "SELECT max(seq) FROM journal WHERE seq BETWEEN ? AND ?"
+    while end := connection.execute(sql, (first, last)).fetchone()[0]:
+        last = end - BLOCK_LINES
+        yield max(first, last + 1), end
 
 
 def _rows(connection: sqlite3.Connection, columns: str, where: str, *values: Value) -> list[Any]:

@@ -34,16 +34,15 @@ class LongPolls:
             return await self._page(args)  # The daemon refuses a time that is out of range.
         loop = asyncio.get_running_loop()
         until_s, missed = loop.time() + wait_s, 0
-        beginning: Document = {}
+        notes: Document = {}
         while not isinstance(page := await self._page(args | {"wait": 0}), Trouble):
             page["missed"] = missed = missed + page["missed"]
-            if "known_since" in page:
-                beginning["known_since"] = page["known_since"]
-            page |= beginning
+            notes |= {key: page[key] for key in ("known_since", "snapshot") if key in page}
+            page |= notes
             if page["items"] or page["next"] != page["last"] or loop.time() >= until_s:
                 break
             if isinstance(after := args.get("after"), int) and after > page["last"]:
-                break  # The position belongs to a journal that was lost.
+                break  # The position belongs to another node.
             args = args | {"after": page["next"]}
             with suppress(TimeoutError):
                 async with asyncio.timeout_at(until_s):

@@ -125,7 +125,7 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | 
         if isinstance(it := ask("journal", chosen.arguments(after, limit, wait_s)), Trouble):
             return it
         page = Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
-        return page._replace(known_since=it.get("known_since"))
+        return page._replace(known_since=it.get("known_since"), gaps=it.get("gaps", ()))
 
     journal = JournalScan(fetch)
     last = journal.end()

@@ -21,11 +21,14 @@ from collections.abc import AsyncGenerator, Awaitable, Callable
 from typing import Any, Final
 
 from parkingd.client.control.client import Trouble
-from parkingd.client.operations.journal_pages import BEGUN_ANEW, Page, missed_event
+from parkingd.client.operations.journal_pages import Page, missed_event
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import API, Document
 from parkingd.formats.documents.time_corrections import wall_ms_of
 from parkingd.web.api.openapi import EVENT_ID_PATTERN
+
+BEGUN_ANEW: Final = "begun_anew"
+"""The type of the event for a client whose last id belongs to another journal."""
 
 CONTENT_TYPE: Final = "text/event-stream"
 

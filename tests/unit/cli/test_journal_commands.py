@@ -172,73 +172,11 @@ def test_watch_gives_up_on_a_hung_daemon(ctl: Ctl, daemon: JournalDaemon) -> Non
     assert run.err.count("waiting up to") == 1
 
 
-def test_a_reset_journal_is_read_from_its_beginning(ctl: Ctl, daemon: JournalDaemon) -> None:
+def test_a_number_that_the_journal_never_had_is_refused(ctl: Ctl, daemon: JournalDaemon) -> None:
     daemon.events += [event(1), event(2)]
-    run = ctl("watch", "--from", "500", "--count", "2", "--json")
-    assert run.seqs == [1, 2]
-    assert "it was reset" in run.err
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("kept", "told", "says"),
-    [
-        ([event(seq, time=LATER) for seq in range(1, 9)], [1], "begun_anew"),
-        ([event(5), event(6, "denied"), event(9)], [9], None),
-        ([event(6), event(9)], [9], None),
-        ([event(8), event(9)], [7, 8], None),
-    ],
-    ids=["a restored one", "the same", "not all of the past", "a gap"],
-)
-def test_a_continued_journal_is_distinguished_from_a_reset_one(
-    daemon: JournalDaemon, kept: list[dict[str, Any]], told: list[int], says: str | None
-) -> None:
-    daemon.events += [event(5), event(6, "denied")]
-    line = "watch --from 5 --type admitted --json --count 2"
-    with start(daemon, *line.split()) as ctl:
-        assert ctl.stdout is not None
-        assert ctl.stderr is not None
-        assert json.loads(ctl.stdout.readline())["seq"] == 5
-        until(lambda: daemon.asked[-1]["after"] == 6)
-        daemon.stop()
-        assert json.loads(ctl.stderr.readline())["code"] == "reconnecting"
-        daemon.events[:] = kept
-        daemon.start()
-        assert [json.loads(ctl.stdout.readline())["seq"] for _ in told] == told
-        assert json.loads(ctl.stderr.readline())["code"] == "reconnected"
-        rest = [json.loads(line)["code"] for line in ctl.stderr]
-        assert rest == ([] if says is None else [says])
-
-
-@pytest.mark.slow
-def test_a_reader_without_events_yet_misses_nothing_after_a_journal_reset(
-    daemon: JournalDaemon,
-) -> None:
-    daemon.events += [event(1), event(2)]
-    with start(daemon, "watch", "--type", "denied", "--json", "--count", "2") as ctl:
-        until(lambda: bool(daemon.asked) and daemon.asked[-1]["wait"] > 0)
-        daemon.stop()
-        daemon.journal = "0b"
-        daemon.events[:] = [event(1), event(2, "denied"), event(3), event(4, "denied")]
-        daemon.start()
-        out, err = ctl.communicate(timeout=TIMEOUT_S)
-    assert [json.loads(line)["seq"] for line in out.splitlines()] == [2, 4]
-    notes = [json.loads(line)["code"] for line in err.splitlines()]
-    assert notes == ["reconnecting", "reconnected", "begun_anew"]
-
-
-@pytest.mark.slow
-def test_a_new_journal_replays_no_old_admission(daemon: JournalDaemon) -> None:
-    old = "2026-08-01T11:59:59.999Z"
-    daemon.events.append(event(1, time=old))
-    with start(daemon, "watch", "--json", "--count", "1") as ctl:
-        until(lambda: bool(daemon.asked) and daemon.asked[-1]["wait"] > 0)
-        daemon.stop()
-        daemon.journal = "0b"
-        daemon.events[:] = [event(1, time=old), event(2, time=old), event(3, time=LATER)]
-        daemon.start()
-        out, _ = ctl.communicate(timeout=TIMEOUT_S)
-    assert json.loads(out)["seq"] == 3
+    run = ctl("watch", "--from", "4", "--count", "2", "--json")
+    assert (run.status, run.out) == (2, "")
+    assert "never had event 3" in run.err
 
 
 @pytest.mark.slow

@@ -21,7 +21,8 @@ from tests import ROOT
 from tests.support.memory_history import run_steps
 from tests.support.polling import TIMEOUT_S, until
 
-WALL_MS = 1_790_000_000_000
+WALL_MS = 1_760_000_000_000
+"""So early that a new journal begins at 1."""
 FORMAT_1 = ROOT / "tests/support/golden/database-1.sql"
 GREAT = 2**64 - 2
 """A replica id that does not fit a signed integer."""
@@ -206,7 +207,7 @@ def test_line_numbers_are_not_reused_even_if_all_lines_expire(tmp_path: Path) ->
     node.commit(Persist(journal=LINES, token=1))
     node.commit(Persist(journal_before=WALL_MS + 9, token=2))
     node.commit(Persist(journal_before=WALL_MS + 99, token=3))
-    assert node.lines() == []
+    until(lambda: node.lines() == [], "all lines are deleted")
     node.close()
     node = Node(tmp_path / "n")
     assert (node.state.journal_seq, node.state.meta) == (4, {})

@@ -23,7 +23,8 @@ from parkingd.storage.history.journal import JournalReader, line_document
 from parkingd.storage.store import SqliteStore
 from tests.support.polling import TIMEOUT_S, until_async
 
-WALL_MS = 1_790_000_000_000
+WALL_MS = 1_760_000_000_000
+"""So early that a new journal begins at 1."""
 RING = 16
 
 

@@ -33,7 +33,8 @@ from parkingd.storage.store import SqliteStore
 from tests.sim.engine.disk import FakeDisk
 from tests.support.polling import TIMEOUT_S
 
-WALL_MS = 1_790_000_000_000
+WALL_MS = 1_760_000_000_000
+"""So early that a new journal begins at 1."""
 A, B = 7, REPLICA_MAX - 1
 """B does not fit a signed 64-bit integer."""
 
