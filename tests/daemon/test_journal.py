@@ -95,7 +95,7 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
     client.close()
     gary.stop()
     with closing(sqlite3.connect(cluster.data_dir("gary") / "parkingd.db")) as stored:
-        assert stored.execute("SELECT min(seq) FROM journal").fetchone() == (old + 1,)
+        assert stored.execute("SELECT min(seq) FROM journal").fetchone() == (entered["seq"] + 1,)
         assert stored.execute("SELECT count(*) FROM journal WHERE plate = 'KA12'").fetchone() == (
             1,
         )

@@ -90,7 +90,8 @@ def test_much_counting_is_committed(writer: Writer) -> None:
 def test_the_expiry_commits_once_in_a_quarter_and_whenever_a_line_has_expired(
     writer: Writer,
 ) -> None:
-    writer.submit(Persist(journal=(entry(1), entry(5))))
+    # Lines of events would first be added to the groups' totals, in the background.
+    writer.submit(Persist(journal=tuple(entry(it)._replace(event=None) for it in (1, 5))))
     writer.new_commits()
     for before_ms, commits in (
         (EXPIRED_MS + 1, 0),
