@@ -71,7 +71,7 @@ def restore(
 ) -> Replaced:
     """Move the copy of the backup into place. ``user``: its owner, if that is not the caller.
     Raises OSError and sqlite3.Error."""
-    removals = None if _has_other_lot(database, backup.lot) else _removals(database, backup.lot)
+    removals = _removals(database, backup.lot)
     with contextlib.closing(Database.open(backup.copy)) as copy:
         contents = copy.load()
         dropped = {"fingerprint", STORE_DAMAGE, STORE_ASIDE}
@@ -121,23 +121,26 @@ def _put(new: Path, database: Path, user: str | None) -> Path | None:
 
 
 def _has_other_lot(database: Path, lot: LotMetadata) -> bool:
-    """Whether this database has an unrelated lot that is in use, or of another admission mode. A
-    merge changes the id of one lot, but the merged lot knows both founders."""
+    """Whether this database has an unrelated lot that is in use, or of another admission mode."""
     present = lot_in(_rows(database, "meta"))
-    if present is None or _knows_founder(present, lot) or _knows_founder(lot, present):
+    if present is None or _are_related(present, lot):
         return False
     is_equipped = present.access or present.devices != NO_DEVICES
     return bool(is_equipped or present.admission != lot.admission or _rows(database, "record"))
 
 
-def _knows_founder(lot: LotMetadata, other: LotMetadata) -> bool:
-    return other.lot is not None and (other.lot == lot.lot or founder_of(other.lot) in lot.names)
+def _are_related(one: LotMetadata, other: LotMetadata) -> bool:
+    """A merge changes the id of one lot, but the merged lot knows both founders."""
+    assert one.lot is not None
+    assert other.lot is not None
+    has_merged = founder_of(one.lot) in other.names or founder_of(other.lot) in one.names
+    return one.lot == other.lot or has_merged
 
 
 def _removals(database: Path, lot: LotMetadata) -> list[Event] | None:
-    """The removals in this database that the lot lacks; None if they cannot be read."""
+    """The removals in this database that the lot lacks; None if it has no related lot."""
     rows = _rows(database, "meta")
-    if (present := lot_in(rows)) is None:
+    if (present := lot_in(rows)) is None or not _are_related(present, lot):
         return None
     events = list(present.events.values())
     with contextlib.suppress(WireError, TypeError):  # An earlier restore, if no start followed it.

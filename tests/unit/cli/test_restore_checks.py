@@ -58,9 +58,9 @@ def test_only_an_unused_node_of_this_machine_may_run_another_lot(
     park.lot().inside = state["inside"]
     hellos = {Address("127.0.0.1", 1): (node, SimpleNamespace(**STRANGER))}
     lot = SimpleNamespace(lot=OURS, names={})
+    backup = SimpleNamespace(file=Path("a.db"), copy=tmp_path / "parkingd.db", lot=lot)
     monkeypatch.setattr(other_car_park.service, "connect", connect)
     monkeypatch.setattr(other_car_park, "DATA", tmp_path)
-    monkeypatch.setattr(other_car_park, "stored_lot", lambda *_, **__: lot)
     monkeypatch.setattr(other_car_park, "collect_hellos", AsyncMock(return_value=(hellos, False)))
     wanted = SimpleNamespace(
         config=SimpleNamespace(cluster="default", name="a"),
@@ -68,7 +68,7 @@ def test_only_an_unused_node_of_this_machine_may_run_another_lot(
         memberships=lambda: {"keys": "config"},
     )
     with pytest.raises(ConfigError, match=f"runs on {node};") if is_refused else nullcontext():
-        other_car_park.refuse_other_car_park(Path("a.db"), tmp_path, wanted)
+        other_car_park.refuse_other_car_park(backup, wanted)
 
 
 class AcceptedError(Exception):
