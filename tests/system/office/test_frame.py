@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from tests.support.harness import frozen
+from tests.support.office_client import Page
 from tests.support.polling import until
 from tests.system.office import browser
 from tests.system.office.attended_lot import (
@@ -88,7 +89,7 @@ def test_a_waiting_driver_leads_every_view_and_rings_once(lot: AttendedLot, desk
     desk.do("Target.createTarget", url="about:blank")
     desk.until("document.hidden", "another tab is in front")
     lot.arrive("QX 71", 3)
-    desk.until("document.title.startsWith('(!) Waiting at River, in: QX')", "the title calls")
+    desk.until("document.title.startsWith('(!) Waiting: QX')", "the title calls")
     lot.arrive("QX 71", 3)
     await_polls(desk)
     assert desk.evaluate("chimes") == 2
@@ -142,7 +143,7 @@ def test_a_person_changes_the_password_and_learns_why_a_session_ended(desk: Desk
     desk.type("name", name)
     desk.fill("[type=password]", "red gate at dusk")
     desk.press("Enter")
-    for label in ("Konto", "Auf allen Geräten", "Abmelden"):
+    for label in ("Konto", "Abmelden"):
         desk.click(label)
     desk.sees("Im Büro anmelden")
     assert "Sitzung" not in desk.text()
@@ -184,3 +185,22 @@ def test_plain_http_is_named_before_a_password_is_typed(
         desk.open(f"http://office.test:{urlsplit(lot.url).port}/")
         desk.sees("begins with https://")
         assert desk.flaws("plain-http") == []
+
+
+def test_a_sign_out_without_a_node_ends_the_session_when_a_node_answers(
+    lot: AttendedLot, desk: Desk
+) -> None:
+    (cookie,) = desk.do("Network.getCookies")["cookies"]
+    copy = Page(lot.last, f"{cookie['name']}={cookie['value']}")
+    desk.do("Network.setBlockedURLs", urls=["*/v1/*"])
+    desk.sees("Reload", ".status :is(a, button)")
+    to_german_phone(desk)
+    desk.click("Konto")
+    desk.click("Abmelden")
+    desk.sees("Sie sind hier abgemeldet", ".entrance")
+    assert desk.flaws("signed-out-offline") == []
+    assert copy.ask("/v1/lot").status == 200
+    desk.do("Network.setBlockedURLs", urls=[])
+    desk.do("Page.reload")
+    desk.sees("Im Büro anmelden", ".entrance")
+    until(lambda: copy.ask("/v1/lot").status == 401, "another node has ended the session")

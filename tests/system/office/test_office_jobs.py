@@ -142,7 +142,7 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
 
         lot.arrive("QZNZ7I97", 1)
         desk.until("document.title.includes('QZNZ7I97')", "the title names the driver")
-        desk.click("Waiting at North, in")
+        desk.click("Waiting: QZNZ7I97")
         desk.sees("Valid now")
         desk.click("Let in as QZNZ7197")
         until(lambda: lot.pulses_at(1), "the barrier is up")

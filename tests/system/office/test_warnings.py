@@ -37,7 +37,7 @@ def test_a_waiting_driver_does_not_hide_a_lane_that_is_down(
 ) -> None:
     lot.sign_in(desk, "manager", "operator")
     lot.arrive("QX 71", 3)
-    desk.sees("Waiting at River, in", ".status")
+    desk.sees("· River, in", ".status")
     break_first_relay(lot, tmp_path)
     for text in ("North, in: no car gets through.", "cable of its relay", "Driver waits"):
         desk.sees(text, ".status.is-critical")

@@ -87,7 +87,7 @@ function hedged(path, init, repeatMs) {
 }
 
 const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
-const isTransient = (/** @type {unknown} */ error) =>
+export const isTransient = (/** @type {unknown} */ error) =>
   error instanceof RequestError && TRANSIENT.includes(error.code);
 
 /**

@@ -2,6 +2,7 @@
 
 import { post } from "../api/client.js";
 import { setSession } from "../api/queries.js";
+import { signOut } from "../api/sign-out.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { lookUp, t } from "../text/translate.js";
@@ -17,7 +18,8 @@ import {
 } from "./sign-in.js";
 
 /** @param {import("../api/documents.js").Session} who */
-export function openAccount({ name, role }) {
+export function openAccount(who) {
+  const { name, role } = who;
   const changer = { type: "button", onclick: () => openPasswordDialog(name) };
   openDialog({
     title: name ?? "",
@@ -27,13 +29,15 @@ export function openAccount({ name, role }) {
         [t("account.language"), languageButton()],
         [t("sign_in.password"), h("button.link", changer, t("password.change"))],
       ]),
-      choice(t("account.everywhere"), { name: "all", checked: true }, t("account.everywhere.hint")),
+      choice(t("account.everywhere"), { name: "all" }, t("account.everywhere.hint")),
     ],
+    needsNoNode: true,
     get confirm() {
       return t("account.sign_out");
     },
     submit: async ({ all }) => {
-      setSession(await post(all ? "sign_out" : "forget_session", {}));
+      await signOut(all ? "sign_out" : "forget_session");
+      setSession({ ...who, name: null, role: null });
       sessionStorage.removeItem(SIGNED_IN_KEY);
     },
   });

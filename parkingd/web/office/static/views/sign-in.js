@@ -3,6 +3,7 @@
 import { PASSWORD_LENGTH_MIN } from "../api/choices.js";
 import { post } from "../api/client.js";
 import { cached, setSession } from "../api/queries.js";
+import { finishSignOut, isSignOutPending } from "../api/sign-out.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state, switchLanguage, update } from "../app/state.js";
@@ -69,6 +70,7 @@ export function signInView(who) {
   return entrance(who, t("sign_in.title"), [
     !who.has_accounts && banner("warn", [t("sign_in.no_accounts"), " ", command]),
     sessionStorage.getItem(SIGNED_IN_KEY) && banner("warn", t("sign_in.ended")),
+    isSignOutPending() && banner("warn", t("sign_in.pending")),
     form(fields, t("sign_in.submit"), (args) => post("sign_in", args).then(setSession)),
     who.has_accounts && h("p.soft.small", {}, t("sign_in.lost_password")),
   ]);
@@ -107,7 +109,8 @@ function form(fields, label, submit) {
     const { remember, ...values } = formValues(event);
     update({ signInError: "", dialog: null, notice: null });
     const onError = (/** @type {Child} */ signInError) => update({ signInError });
-    run("sign-in", () => submit({ ...values, remember: Boolean(remember) }), onError);
+    const args = { ...values, remember: Boolean(remember) };
+    run("sign-in", () => finishSignOut().then(() => submit(args)), onError);
   };
   return h(
     "form.stack",

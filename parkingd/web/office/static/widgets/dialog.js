@@ -18,6 +18,7 @@ import { banner } from "./panels.js";
  * @property {string} [confirm] The label of the button that submits.
  * @property {(values: Values) => Promise<unknown>} [submit] It may open the next dialog.
  * @property {() => void} [back] Opens the dialog to which Cancel returns.
+ * @property {boolean} [needsNoNode] Whether it can be submitted while no node answers.
  * @property {"danger" | "large"} [style]
  */
 /** @typedef {Dialog & {id: string, values: Values, error: Child}} OpenDialog */
@@ -31,7 +32,7 @@ export function openDialog(dialog) {
 /** @param {OpenDialog} dialog */
 export function dialogView(dialog) {
   const { id, submit } = dialog;
-  const isOff = isLost();
+  const isOff = isLost() && !dialog.needsNoNode;
   const close = () => state.dialog === dialog && update({ dialog: null });
   const oninput = (/** @type {Event} */ event) => {
     dialog.values = formValues(event);

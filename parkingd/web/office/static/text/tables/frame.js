@@ -14,8 +14,8 @@ export const FRAME = {
   "account.sign_out": { en: "Sign out", de: "Abmelden" },
   "account.everywhere": { en: "Sign out on all devices", de: "Auf allen Geräten abmelden" },
   "account.everywhere.hint": {
-    en: "Leave this on if a device is lost, or if this one is not yours.",
-    de: "Lassen Sie das an, wenn ein Gerät fehlt oder dieses nicht Ihnen gehört.",
+    en: "Choose this if a device is lost.",
+    de: "Wählen Sie das, wenn ein Gerät fehlt.",
   },
   "password.change": { en: "Change the password", de: "Passwort ändern" },
   "password.old": { en: "Old password", de: "Altes Passwort" },
@@ -54,8 +54,8 @@ export const FRAME = {
     de: "Keine Warnungen. Ein Rechner läuft.|Keine Warnungen. {count} Rechner laufen.",
   },
   "status.waiting": {
-    en: "Waiting at {gate}: {plate}|{count} drivers wait. {gate}: {plate}",
-    de: "Wartet an {gate}: {plate}|{count} Fahrzeuge warten. {gate}: {plate}",
+    en: "Waiting: {plate} · {gate}|{count} drivers wait: {plate} · {gate}",
+    de: "Wartet: {plate} · {gate}|{count} Fahrzeuge warten: {plate} · {gate}",
   },
   "status.waiting.brief": { en: "Driver waits", de: "Fahrer wartet" },
   "status.tell_operator": { en: "Tell your operator.", de: "Informieren Sie den Betreiber." },
@@ -84,6 +84,10 @@ export const FRAME = {
   "sign_in.password.hint": {
     en: "At least {count} characters. Three words will do.",
     de: "Mindestens {count} Zeichen. Drei Wörter genügen.",
+  },
+  "sign_in.pending": {
+    en: "You are signed out here. The car park does not answer, so this browser ends your session when it does.",
+    de: "Sie sind hier abgemeldet. Die Anlage antwortet nicht. Sobald sie antwortet, beendet dieser Browser Ihre Sitzung.",
   },
   "sign_in.ended": {
     en: "Your session has ended. That happens after 12 hours or 30 days, after signing out on another device, and when the password or the account changes.",
