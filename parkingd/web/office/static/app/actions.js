@@ -9,7 +9,7 @@ import { focusRefusedField } from "./validation.js";
 const NOTICE_MS = 6000;
 
 /**
- * Runs an action unless it is running already. Then everything on the page is loaded again.
+ * Runs an action unless it is running already. Its success removes an earlier error. Then everything on the page is loaded again.
  * @param {string} id Identifies the action in `state.pending`.
  * @param {() => Promise<unknown>} action
  * @param {(text: import("./dom.js").Child) => void} [onError] By default, a notice shows the error.
@@ -18,8 +18,10 @@ export async function run(id, action, onError = showError) {
   if (state.pending.has(id)) return;
   state.pending.add(id);
   update();
+  const { notice } = state;
   try {
     await action();
+    if (notice?.tone === "bad" && state.notice === notice) update({ notice: null });
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
     const isRefused = error.code === "usage" && error.status > 0;

@@ -1,10 +1,10 @@
 /** The reserved spaces and the limits of groups. */
 
-import { change } from "../api/client.js";
+import { change, get } from "../api/client.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { number } from "../text/format.js";
-import { groupsOf, useText } from "../text/groups.js";
+import { groupKey, groupsOf, useText } from "../text/groups.js";
 import { t } from "../text/translate.js";
 import { groupOptions } from "../views/entry-fields.js";
 import { button, field, reasonField } from "../widgets/controls.js";
@@ -36,11 +36,18 @@ export function groupsCard(lot) {
   );
 }
 
+/** @param {string} name */
+async function groupNamed(name) {
+  const { lot } = await get("office");
+  return lot && groupsOf(lot).find(({ group }) => groupKey(group) === groupKey(name.trim()));
+}
+
 /**
  * Each number has its own request, which is sent only if the number was edited.
+ * Adding a group that exists opens that group instead.
  * @param {GroupUse} [row]
  */
-function openGroupDialog(row) {
+function openGroupDialog(row, wasAddedAgain = false) {
   const initial = { spaces: `${row?.spaces || ""}`, limit: `${row?.limit ?? ""}` };
   let savedSpaces = initial.spaces;
   const numberField = (/** @type {"spaces" | "limit"} */ name, required = false) =>
@@ -52,6 +59,7 @@ function openGroupDialog(row) {
   openDialog({
     title: row?.group ?? t("group.add"),
     body: ({ spaces }) => [
+      wasAddedAgain && banner("warn", t("group.exists", { group: row?.group })),
       !row && [
         field(t("plates.group"), { name: "group", list: "groups", required: true }),
         groupOptions(),
@@ -62,6 +70,9 @@ function openGroupDialog(row) {
       savedSpaces !== initial.spaces && banner("good", t("group.spaces.saved")),
     ],
     submit: async ({ group = row?.group, spaces = "", limit, reason }) => {
+      const isRetry = savedSpaces !== initial.spaces;
+      const existing = !row && !isRetry && (await groupNamed(group ?? ""));
+      if (existing) return openGroupDialog(existing, true);
       const args = { group, reason: reason || null };
       let answer; // The warnings of the last one cover both numbers.
       if (spaces !== initial.spaces || spaces !== savedSpaces) {

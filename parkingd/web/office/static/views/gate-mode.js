@@ -9,7 +9,15 @@ import { gateName } from "../text/events.js";
 import { localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
 import { gateHoursText, hoursByMode } from "../text/hours.js";
 import { t } from "../text/translate.js";
-import { actionButton, field, radio, reasonField, select, withFirst } from "../widgets/controls.js";
+import {
+  actionButton,
+  field,
+  radio,
+  reasonField,
+  select,
+  TIME_LIMITS,
+  withFirst,
+} from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 import { endOfDayMs } from "./entry-fields.js";
@@ -21,6 +29,8 @@ import { blocksAt } from "./gate-actions.js";
 
 const MODES = withFirst(GATE_MODES, ["auto"]);
 const DURATION_HOURS = [1, 3, 8];
+/** @type {Record<string, string>} A gate that is open for ever would admit anybody at night. */
+const PROPOSED_DURATIONS = { open: "1", closed: "endless", auto: "midnight" };
 
 /**
  * Who has set the mode and until when, with the button that ends it.
@@ -84,11 +94,7 @@ export function openModeDialog(gate) {
         h(
           "div.stack",
           { key: "end", oninput },
-          endFields(
-            isOverridden && mode === gate.mode ? gate.mode_until : null,
-            isEndEdited ? duration : undefined,
-            mode === "auto",
-          ),
+          endFields(gate, mode, isEndEdited ? duration : undefined),
         ),
       replacedWarning(gateNow(gate.gate) ?? gate, mode),
       reasonField(),
@@ -145,16 +151,20 @@ function usualChoice({ timetable }) {
 }
 
 /**
- * @param {string | null} end That of the present mode, which the fields propose.
+ * For the mode that a person has set already, the fields propose its present end.
+ * @param {Gate} gate
+ * @param {string} mode
  * @param {string | undefined} duration What has been chosen.
- * @param {boolean} needsEnd
  */
-function endFields(end, duration, needsEnd) {
+function endFields(gate, mode, duration) {
+  const isPresent = gate.mode_source === "person" && mode === gate.mode;
+  const end = isPresent ? gate.mode_until : null;
   /** @type {[string, string][]} */
-  const options = needsEnd ? [] : [["endless", t("mode.no_end")]];
+  const options = [["0.5", t("mode.half_hour")]];
   for (const count of DURATION_HOURS) options.push([`${count}`, t("mode.hours", { count })]);
   options.push(["midnight", t("mode.midnight")], ["until", t("mode.choose_end")]);
-  const usual = needsEnd ? "midnight" : "endless";
+  if (mode !== "auto") options.push(["endless", t("mode.no_end")]);
+  const usual = isPresent ? "endless" : PROPOSED_DURATIONS[mode];
   const initial = end ? "until" : usual;
   const chosen = options.some(([value]) => value === duration) ? duration : initial;
   const fieldValue = (/** @type {string | number} */ time) =>
@@ -163,7 +173,7 @@ function endFields(end, duration, needsEnd) {
     name: "until",
     type: "datetime-local",
     value: fieldValue(end ?? endOfDayMs(localDate(nowMs())) - 1),
-    max: "2999-12-31T23:59",
+    ...TIME_LIMITS,
     required: true,
   };
   return [

@@ -18,7 +18,15 @@ import {
   zoneName,
 } from "../text/format.js";
 import { lookUp, t } from "../text/translate.js";
-import { download, field, formValues, pills, select, withPlateLink } from "../widgets/controls.js";
+import {
+  download,
+  field,
+  formValues,
+  pills,
+  select,
+  TIME_LIMITS,
+  withPlateLink,
+} from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { banner, empty, heading, loaded, table } from "../widgets/panels.js";
 import { holders, plateWithHolder } from "./holders.js";
@@ -126,7 +134,7 @@ function filterForm(filter, link) {
       name,
       type: "datetime-local",
       value: filter[name],
-      max: "2999-12-31T23:59",
+      ...TIME_LIMITS,
     });
   /** @type {[string, string][]} */
   const gates = (office().value?.gates ?? []).map(({ gate }) => [String(gate), gateName(gate)]);

@@ -9,7 +9,7 @@ import { entriesOf, entriesText, holderOf } from "../text/entries.js";
 import { passage } from "../text/events.js";
 import { ago, moment } from "../text/format.js";
 import { t } from "../text/translate.js";
-import { shownPlate } from "../widgets/controls.js";
+import { mayChange, shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
 
@@ -113,7 +113,10 @@ function results(text) {
         items.filter((car) => car.match === "similar"),
       ),
       more && h("p.soft.small", {}, t("search.more")),
-      items.length === 0 && mayBePlate(text) && h("a.button", anyway, t("search.anyway", { text })),
+      items.length === 0 &&
+        mayChange() &&
+        mayBePlate(text) &&
+        h("a.button", anyway, t("search.anyway", { text })),
     ];
   });
 }

@@ -12,6 +12,9 @@ import { icon } from "./icons.js";
 /** @typedef {import("../app/dom.js").Attributes} Attributes */
 /** @typedef {import("../app/dom.js").Child} Child */
 
+/** For a field of date and time. The limits refuse a year with two digits, or with five. */
+export const TIME_LIMITS = { min: "2000-01-01T00:00", max: "2999-12-31T23:59" };
+
 export function mayChange() {
   return session().value?.role !== "read";
 }

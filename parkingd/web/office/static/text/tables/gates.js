@@ -92,6 +92,7 @@ export const GATES = {
   "mode.timetable.back": { en: "Back to timetable", de: "Zurück zum Plan" },
   "mode.duration": { en: "For how long?", de: "Wie lange?" },
   "mode.no_end": { en: "No end", de: "Unbefristet" },
+  "mode.half_hour": { en: "30 minutes", de: "30 Minuten" },
   "mode.hours": { en: "{count} hour|{count} hours", de: "{count} Stunde|{count} Stunden" },
   "mode.midnight": { en: "Until midnight", de: "Bis Mitternacht" },
   "mode.choose_end": { en: "Until a date and time", de: "Bis zu einem Zeitpunkt" },

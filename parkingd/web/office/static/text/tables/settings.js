@@ -131,6 +131,10 @@ export const SETTINGS = {
 
   // Groups
   "group.add": { en: "Add a group", de: "Neue Gruppe" },
+  "group.exists": {
+    en: "The group {group} exists already, with these numbers. Nothing was changed.",
+    de: "Die Gruppe {group} gibt es schon, mit diesen Zahlen. Es wurde nichts geändert.",
+  },
   "group.reserved": { en: "Reserved", de: "Reserviert" },
   "group.spaces": { en: "Reserved spaces", de: "Reservierte Plätze" },
   "group.spaces.hint": {
