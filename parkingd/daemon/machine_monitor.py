@@ -1,7 +1,8 @@
 """Watches the machine of a running daemon, and reports each change to the node as a fact.
 
 It checks the addresses and network adapters, the supply of descriptors and disk space, and whether
-the cameras can work. It also starts the daily backups, and restores a lock file that was removed.
+the cameras can work. It also starts the daily backups and the care of old copies, and restores a
+lock file that was removed.
 """
 
 import asyncio
@@ -31,9 +32,11 @@ from parkingd.protocol.api.facts import (
 )
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
 from parkingd.protocol.members import GONE
+from parkingd.protocol.replica.known_erasures import KnownErasures
 from parkingd.protocol.wire.messages import Address
 from parkingd.protocol.wire.reports import ApiPort
 from parkingd.storage.backup.daily_backups import DailyBackups, Turn
+from parkingd.storage.backup.old_copies import OldCopies, Retention
 from parkingd.storage.disk.files import SPARE_BYTES
 from parkingd.system.clock import is_synchronized, read_now
 from parkingd.system.descriptors import are_descriptors_scarce
@@ -69,6 +72,9 @@ class MachineMonitor:
         """The addresses and network adapters at the last check."""
         self._reported: dict[tuple[WarningKind, ...], tuple[NodeWarning, ...]] = {}
         self.backups = _daily_backups(config, copy_database)
+        folder = config.data_dir
+        self._copies = OldCopies(folder, config.backup_dir, _label(config)) if folder else None
+        self._erasure_stamp: object = None
 
     @property
     def advertised(self) -> str:
@@ -85,6 +91,7 @@ class MachineMonitor:
             self._check_cameras(node, tokens)
             self._check_address(node, tokens, api)
             self._check_disk()
+            self._check_copies(node)
             self._check_backups(node)
             await asyncio.sleep(CHECK_S)
             with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
@@ -158,8 +165,23 @@ class MachineMonitor:
                 return shutil.disk_usage(self._config.data_dir).free
         return None
 
+    def _check_copies(self, node: Node) -> None:
+        if self._copies is None:
+            return
+        now, state = read_now(), node.state
+        if self._erasure_stamp is not state.stays.erasure_stamp:
+            self._erasure_stamp = state.stays.erasure_stamp
+            self._copies.on_erasure(now, KnownErasures.of(state))
+        if not (self.backups and self.backups.is_busy):  # Only one of them changes the folder.
+            verified_s = max(self.backups.times_s if self.backups else (), default=0)
+            founders = frozenset(state.metadata.names)
+            self._copies.poll(
+                now, Retention(node.expiry_time_ms(now) // 1_000, verified_s, founders)
+            )
+        self._report((WarningKind.BACKUP_NOT_ERASED,), self._copies.warnings)
+
     def _check_backups(self, node: Node) -> None:
-        if self.backups is not None:
+        if self.backups is not None and not (self._copies and self._copies.is_busy):
             lot = None if node.lot is None else node.lot.hex()
             now = read_now()
             warnings = self.backups.poll(
@@ -190,5 +212,9 @@ def _backup_turn(node: Node, now: Now) -> Turn:
 def _daily_backups(config: Config, copy_database: Callable[[Path], None]) -> DailyBackups | None:
     if config.backup_dir is None or config.data_dir is None:
         return None
-    node = f"{config.cluster}-{config.name}"
-    return DailyBackups(config.backup_dir, config.data_dir, node, copy_database)
+    return DailyBackups(config.backup_dir, config.data_dir, _label(config), copy_database)
+
+
+def _label(config: Config) -> str:
+    """The node's name in the names of its backups."""
+    return f"{config.cluster}-{config.name}"

@@ -142,9 +142,17 @@ class Services:
         if credentials is None:
             return None
         from parkingd.peers.etcd.client import Etcd
+        from parkingd.peers.etcd.erasure import keep_erased
 
-        etcd = Etcd(credentials, self._config.cluster, self._driver.observe_now, self._ended)
+        driver = self._driver
+        # The erasure has connections of its own, so that no car waits for it.
+        etcd, eraser = (
+            Etcd(credentials, self._config.cluster, driver.observe_now, self._ended)
+            for _ in range(2)
+        )
         self._cleanup.push_async_callback(etcd.close)
+        self._cleanup.push_async_callback(eraser.close)
+        eraser.start(keep_erased(eraser, lambda: driver.node.state))
         return etcd
 
     def update_mqtt(self, devices: Devices) -> None:

@@ -93,6 +93,7 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     record_action(shared, "forget_plate", command.by, now)
     what = f"{plate} is forgotten; found: {', '.join(found) or 'nothing'}"
     what += "; a hash of it is kept, so that late events are erased too"
+    what += "; exports and backups that were made on request or copied still have it"
     warnings = of_holders if found else [_nothing_found(plate, is_sure=command.lines is not None)]
     if command.moved:
         warnings.append(naming(MOVED_KEPT, ", ".join(command.moved)))

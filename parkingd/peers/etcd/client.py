@@ -5,6 +5,7 @@ The keys under `/parkingd/<cluster>/` are:
 - `head`: identifies the end of the log.
 - `log/<position of the last event>`: a *run*, which is a batch of consecutive events.
 - `turn`: the latest request of a node to be the next that appends.
+- `erased`: the digest of the erasures that were last applied to the runs: see `erasure`.
 
 Each `Consult` is one transaction: it compares the value of `head`, and then either appends or reads
 the new runs. It compares values and never revisions, so an etcd that was restored from a backup, or
@@ -19,7 +20,7 @@ import contextlib
 import os
 import ssl
 from base64 import b64decode, b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from types import TracebackType
 from typing import Any, Final
 
@@ -103,7 +104,11 @@ class Etcd:
 
     def submit(self, request: Consult) -> None:
         """Start a request. Its result is reported as a fact with the same number."""
-        task = asyncio.get_running_loop().create_task(self._run_request(request), name="etcd")
+        self.start(self._run_request(request))
+
+    def start(self, work: Coroutine[None, None, None]) -> None:
+        """Run this work in a task that `close` cancels."""
+        task = asyncio.get_running_loop().create_task(work, name="etcd")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         task.add_done_callback(self._ended)
@@ -159,6 +164,45 @@ class Etcd:
         with contextlib.suppress(OSError), SteppedTimeout(TIMEOUT_S):
             await self._post(self._gateways[0], "/v3/kv/deleterange", body)
 
+    # --- erasure -------------------------------------------------------------------------
+
+    async def read_runs(self, after: int) -> list[LogRun]:
+        """The next runs after this position. Like the other methods here, it raises OSError."""
+        return await self._call(
+            "range",
+            self._runs_after(after),
+            lambda it: [unpack_run(b64decode(each["value"])) for each in it.get("kvs", ())],
+        )
+
+    async def replace_run(self, old: LogRun, new: LogRun) -> bool:
+        """Replace a run, unless it has changed or is gone. Returns whether it was replaced."""
+        key = self._run_key(old.last)
+        compare = {"key": key, "result": "EQUAL", "target": "VALUE", "value": _bytes(pack_run(old))}
+        put = {"request_put": {"key": key, "value": _bytes(pack_run(new))}}
+        body = {"compare": [compare], "success": [put]}
+        return await self._call("txn", body, lambda it: bool(it.get("succeeded")))
+
+    async def read_erased(self) -> str:
+        """The value of the key ``erased``; empty if there is none."""
+        body = {"key": _text(f"{self._prefix}erased")}
+        return await self._call("range", body, lambda it: _value_of({"response_range": it}))
+
+    async def write_erased(self, digest: str) -> None:
+        """Set the key ``erased``."""
+        body = {"key": _text(f"{self._prefix}erased"), "value": _text(digest)}
+        await self._call("put", body, bool)
+
+    async def _call[T](
+        self, method: str, body: dict[str, Any], parse: Callable[[dict[str, Any]], T]
+    ) -> T:
+        gateway = self._gateways[0]
+        try:
+            with SteppedTimeout(SLOW_TIMEOUT_S):
+                return parse(await self._post(gateway, f"/v3/kv/{method}", body))
+        except (OSError, *_MALFORMED) as error:
+            self._fail_over()
+            raise OSError(f"{gateway.address}: {_reason(error)}") from error
+
     # --- requests ------------------------------------------------------------------------
 
     async def _post(self, gateway: Gateway, path: str, body: dict[str, Any]) -> dict[str, Any]:
@@ -200,12 +244,7 @@ class Etcd:
             # No log ends with "?", so the comparison fails and the transaction reads the log.
             compare |= {"target": "VALUE", "value": _text(request.end or "?")}
         read_head = {"request_range": {"key": head}}
-        # etcd returns keys in ascending order. With a sort order it would read the whole range.
-        new_runs = {
-            "key": self._run_key(request.position + 1),
-            "range_end": _text(f"{self._prefix}log0"),
-            "limit": str(RUNS_MAX),
-        }
+        new_runs = self._runs_after(request.position)
         success: list[dict[str, Any]] = [read_head]
         if run is not None:
             value = _bytes(pack_run(run))
@@ -218,6 +257,11 @@ class Etcd:
         if request.wish:
             failure.append({"request_put": {"key": turn, "value": _text(request.wish)}})
         return {"compare": [compare], "success": success, "failure": failure}
+
+    def _runs_after(self, position: int) -> dict[str, str]:
+        # etcd returns keys in ascending order. With a sort order it would read the whole range.
+        end = _text(f"{self._prefix}log0")
+        return {"key": self._run_key(position + 1), "range_end": end, "limit": str(RUNS_MAX)}
 
     def _run_key(self, last: int) -> str:
         return _text(f"{self._prefix}log/{last:016}")

@@ -67,7 +67,7 @@ class LogErasure:
                     packed = pack_event(without)
                     log.replace(origin, seq, packed)
                     self.rewritten.append((origin, seq, packed))
-                for plate in _plates_of(without):
+                for plate in plates_of(without):
                     if not plate.isascii() and lacks_register(state, plate):
                         self.spellings.add(plate)
         del self._left[:SEGMENTS_MAX]
@@ -80,7 +80,8 @@ class LogErasure:
             self.step(log, state)
 
 
-def _plates_of(event: Event) -> tuple[str, ...]:
+def plates_of(event: Event) -> tuple[str, ...]:
+    """The plates that this event is about."""
     body = event.body
     if isinstance(body, Correction):
         return body.plate, body.old_plate

@@ -16,12 +16,13 @@ enters the index before its file exists, so a crash leaves no file that is never
 import calendar
 import contextlib
 import filecmp
+import glob
 import logging
 import os
 import shutil
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -169,16 +170,12 @@ class DailyBackups:
     def _read(self, index: Path) -> list[str]:
         """The names of the backups that exist. Removes what an interrupted attempt has left."""
         times_s: dict[str, int] = {}
-        lines = []
         with contextlib.suppress(FileNotFoundError):
-            lines = index.read_text("ascii", "replace").split()
-        for name in lines:
-            with contextlib.suppress(ValueError):
-                at_s = calendar.timegm(time.strptime(name, f"{self._node}-{_STAMP}.db"))
-                if os.path.lexists(partial := _partial(self.folder / name)):
+            for path, at_s in _read_index(index, self._node):
+                if os.path.lexists(partial := _partial(path)):
                     remove_database(partial)
-                if (self.folder / name).is_file():
-                    times_s[name] = at_s
+                if path.is_file():
+                    times_s[path.name] = at_s
         self.times_s = tuple(times_s.values())
         return list(times_s)
 
@@ -200,6 +197,23 @@ class DailyBackups:
             _transfer(self._staged, path)
         _log.info("backup_made", extra={"values": {"file": str(path)}})
         self._next_ms = now.mono_ms + LOOK_MS
+
+
+def listed_in(folder: Path, node: str) -> Iterator[tuple[Path, int]]:
+    """The backups that this node has made in a folder, for any lot, with their Unix times. Some may
+    no longer exist."""
+    for index in folder.glob(f".{glob.escape(node)}.*.index"):
+        with contextlib.suppress(OSError):
+            yield from _read_index(index, node)
+
+
+def _read_index(index: Path, node: str) -> list[tuple[Path, int]]:
+    found = []
+    for name in index.read_text("ascii", "replace").split():
+        with contextlib.suppress(ValueError):
+            at_s = calendar.timegm(time.strptime(name, f"{node}-{_STAMP}.db"))
+            found.append((index.with_name(name), at_s))
+    return found
 
 
 def remove_staged(path: Path) -> None:

@@ -1,6 +1,6 @@
 """The files that were set aside in a data directory, and the warnings about them.
 
-They are damaged databases, and the abandoned lots and review files of version 0.1.0. The node
+They are damaged databases, and the review files of version 0.1.0. The node
 cannot erase one plate from them, so an erasure deletes them. A file that may hold the only copy of
 a car is retained instead, with a warning. Empty marker files beside it keep these facts across
 restarts.
@@ -40,9 +40,8 @@ _REVIEW_FILES: Final = "review-*.csv"
 
 
 def mark_for_erasure(path: Path) -> None:
-    """Note that every file that was set aside beside this database may hold an erased plate."""
-    databases = (*set_aside_databases(path, "corrupt"), *set_aside_databases(path, "set-aside"))
-    for file in (*databases, *path.parent.glob(_REVIEW_FILES)):
+    """Note that every damaged or review file beside this database may hold an erased plate."""
+    for file in (*set_aside_databases(path, "corrupt"), *path.parent.glob(_REVIEW_FILES)):
         _marker_of(file, _NOT_ERASED).touch(mode=0o600)
 
 

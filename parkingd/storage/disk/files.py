@@ -25,6 +25,9 @@ NO_ROOM: Final = "no_room"
 REPLACED: Final = "set-aside"
 """The label of the databases that a restore has replaced. A restore keeps no other copy."""
 
+BEFORE_UPGRADE: Final = "before-upgrade.db"
+"""The backup that the installer makes in the data directory."""
+
 DAMAGED_FILES_MAX: Final = 3
 """Damaged databases that are kept. A failing card would otherwise fill itself with them."""
 

@@ -1,12 +1,15 @@
 """An etcd that requires certificates or a password, is full, or has lost its data."""
 
+import json
 import os
 import shutil
 import signal
 import subprocess
+from base64 import b64decode
 from pathlib import Path
 
 from parkingd.client.control.client import Trouble
+from parkingd.peers.etcd.client import RUNS_MAX
 from tests.support.certificates import make_certificate
 from tests.support.endless_erasure import ENDLESS_ERASURE, is_in_files
 from tests.support.harness import Cluster, Daemon, frozen
@@ -151,6 +154,33 @@ def test_forget_responds_only_when_the_plate_has_left_the_journal(cluster, one):
     gary.read("forget", "GONE1")
     until(lambda: not is_in_files("GONE1", cluster.data_dir("gary")), "the plate has left")
     larry.end()
+
+
+def test_forget_erases_the_plate_in_etcd_and_keeps_the_hash_chain(cluster, one):
+    def read(*words: str) -> bytes:
+        found = json.loads(etcdctl(one.members[0], "get", "-w", "json", *words))
+        return b"".join(b64decode(it["value"]) for it in found.get("kvs", ()))
+
+    larry, away = start(cluster, "larry", one), start(cluster, "gary", one)
+    away.stop()
+    for number in range(RUNS_MAX):
+        larry.read("track", f"KEPT{number}", 1)
+    larry.read("list", "add", "GONE4711", "--holder", "Erika Muster", "--group", "acme")
+    for command in ("enter", "exit"):
+        larry.read(command, "Gone-4711", 1, "--region", "F")
+    larry.read("forget", "GONE4711")
+    larry.read("enter", "KA1", 1)
+    until(lambda: read("/parkingd/default/erased"), "the log is erased")
+    log = read("--prefix", "/parkingd/default/log/")
+    assert [it for it in (b"GONE", b"Gone", b"Erika", b"KEPT1") if it in log] == [b"KEPT1"]
+    plates = larry.plates()
+    larry.stop()
+    for name in ("gary", "harry"):  # Each reads the log from etcd, and computes its head.
+        node = start(cluster, name, one)
+        assert node.read("enter", name.upper(), 1)["decision"] == "admitted"
+        assert set(plates) <= set(node.plates())
+        assert "engine_lost" not in warnings(node)
+        node.stop()
 
 
 def test_nodes_get_from_each_other_the_events_that_etcd_has_deleted(cluster, one):

@@ -130,12 +130,10 @@ def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Rele
     assert_both_have(site, PREVIOUS, expected)
     install_on_each(sys.executable)
     assert_both_have(site, __version__, expected)
-    one.type(f"mv {BACKUP} kept.db")
-    one.type(check, status=1)
-    one.type(f"mv kept.db {BACKUP}; test -s /{INSTALLERS_BACKUP}")
     for it in (*site, one):
         it.type(check)
-        assert not (it.machine.root / INSTALLERS_BACKUP).exists()
+        backup = it.machine.root / INSTALLERS_BACKUP
+        assert backup.stat().st_uid == backup.parent.stat().st_uid, "the node can change it"
 
     play(two.machine, ("gate open 1 --for 1h", "set holidays 2099-12-24", "track NEW5 1"))
     expected = record(two.machine)

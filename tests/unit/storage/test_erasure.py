@@ -161,7 +161,7 @@ def test_a_scrub_removes_trimmed_events_from_a_run_that_continues(tmp_path: Path
 
 
 def test_an_erasure_covers_all_regions_and_the_files_that_were_set_aside(tmp_path: Path) -> None:
-    for name in ("parkingd.db.corrupt-2", "parkingd.db.corrupt-2-wal", "parkingd.db.set-aside-1"):
+    for name in ("parkingd.db.corrupt-2", "parkingd.db.corrupt-2-wal", "parkingd.db.corrupt-1"):
         (tmp_path / name).write_bytes(b"KA314")
     plates = (f"KA314{REGION_MARK}F", f"HD1{REGION_MARK}F")
     lines = tuple(Occurrence(seq, 5, "listed", plate) for seq, plate in enumerate(plates, 1))

@@ -445,8 +445,8 @@ export const GATES = {
     de: "Auch sein Eintrag in der Liste wird gelöscht: {entry}.",
   },
   "car.erase.rest": {
-    en: "Backups and downloaded files keep the plate. Erase a misread spelling or another car of this person on its own page.",
-    de: "Sicherungen und heruntergeladene Dateien behalten das Kennzeichen. Falsch gelesene Schreibweisen und weitere Fahrzeuge dieser Person löschen Sie auf deren Seite.",
+    en: "Downloaded files and backups made by hand keep the plate. Erase a misread spelling or another car of this person on its own page.",
+    de: "Heruntergeladene Dateien und von Hand erstellte Sicherungen behalten das Kennzeichen. Falsch gelesene Schreibweisen und weitere Fahrzeuge dieser Person löschen Sie auf deren Seite.",
   },
   "car.erase.inside": {
     en: "The car is recorded as inside. Erase it after its exit, or remove it first if it has left.",

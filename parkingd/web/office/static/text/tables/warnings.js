@@ -382,6 +382,14 @@ export const WARNINGS = {
     en: "The daily backup into {folder} fails.",
     de: "Die tägliche Sicherung nach {folder} schlägt fehl.",
   },
+  "warning.backup_not_erased": {
+    en: "A backup may still hold an erased plate.",
+    de: "Eine Sicherung kann noch ein gelöschtes Kennzeichen enthalten.",
+  },
+  "remedy.backup_not_erased": {
+    en: "If there is a newer backup, delete {path}.",
+    de: "Wenn es eine neuere Sicherung gibt, löschen Sie {path}.",
+  },
   "warning.backup_overdue": {
     en: "The daily backup into {folder} is overdue.",
     de: "Die tägliche Sicherung nach {folder} ist überfällig.",
