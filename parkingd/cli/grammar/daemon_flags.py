@@ -32,7 +32,7 @@ EXAMPLES: Final = (
     ),
     Example(
         "parkingd install --join",
-        "Add this machine to a car park: paste what `parkingd-ctl invite` prints.",
+        "Add this machine to a car park: paste the invitation at the prompt.",
     ),
 )
 NOTES: Final = """\
@@ -126,7 +126,7 @@ def _stray_word_error(
     """The error for a word that `parkingd` does not expect, if its meaning is clear. ``flags``: the
     daemon's flags. ``commands``: those of parkingd-ctl. Never repeats a part of a secret."""
     if MARK in word:
-        return UsageError("an invitation needs --join before it", "parkingd --join INVITATION")
+        return UsageError("an invitation needs --join before it", "parkingd --join - asks for it")
     if any(MARK in each and not is_complete(each) for each in arguments):
         what = "the invitation is broken in two"
         return UsageError(what, "remove the space or the line break in it")

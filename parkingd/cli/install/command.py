@@ -62,7 +62,7 @@ def install_parser() -> FlagParser:
             ),
             Example(
                 "parkingd install --name lane-2 --join",
-                "Add this machine to a car park: paste the invitation of `parkingd-ctl invite`.",
+                "Add this machine to a car park: paste the invitation at the prompt.",
             ),
         ),
         "Type it without sudo, which it calls by itself. It also takes the settings of\n"

@@ -62,7 +62,7 @@ class Invitation:
 
 
 def read_invitation(text: str) -> Invitation:
-    """Parse the invitation in this text, which may be the whole line that `parkingd-ctl invite`
+    """Parse the invitation in this text, which may be all that `parkingd-ctl invite` has
     printed. Raises ConfigError."""
     found = _TOKEN.search(text)
     if found is None:
@@ -121,7 +121,7 @@ def peer_address(text: str) -> Address:
     if MARK in text:
         raise UsageError(
             "join takes an address, not an invitation",
-            "start the new node with it: parkingd --name NAME --join INVITATION",
+            "start the new node with `parkingd --name NAME --join -`, which asks for it",
         )
     host, port = host_and_port(text.strip())
     if (

@@ -33,7 +33,8 @@ def test_the_backup_of_another_car_park_is_restored_only_when_no_member_runs() -
         one.read("track", "OWN1", 1)
         assert f"runs on {NAME}; nothing was changed" in one.parkingd(OTHER, status=2)
 
-        two.parkingd("install --no-mdns --join -", stdin=one.read("invite", "lane-2")["command"])
+        _, invitation = one.shell(f"{CTL} invite lane-2 2> /dev/null").splitlines()
+        two.parkingd("install --no-mdns --join", stdin=invitation)
         one.shell(STOP)
         before = one.files()
         with_cookie = f"{OTHER} --cookie-file /srv/other-cookie"
