@@ -21,7 +21,6 @@ from parkingd import __version__
 from parkingd.cli.commands.ctl_commands import run
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse
-from parkingd.cli.grammar.repeated_flags import repeated_flag_warning
 from parkingd.cli.session.ctl_session import (
     EXIT_BUG,
     EXIT_DONE,
@@ -33,8 +32,9 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.flag_parser import cut_at_dashes
 from parkingd.cli.text.streams import guarded, replace_closed_streams, write_error
+from parkingd.cli.text.times import is_local_time
 from parkingd.client.control.client import ControlClient, Trouble
-from parkingd.errors import LocalError
+from parkingd.errors import LocalError, UsageError
 from parkingd.system.text_files import trimmed
 from parkingd.system.time_zones import unknown_zone, use_zone, used_zone
 
@@ -43,10 +43,9 @@ COLLECTOR_THRESHOLD: Final = 50_000
 garbage collection takes an eighth of its time.
 """
 
-LOCAL_TIME_COMMANDS: Final = ("import", "list", "report", "top")
+LOCAL_TIME_COMMANDS: Final = ("list", "report", "top")
 """These use local time in every output format."""
-PERIOD_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period")
-TIME_ARGUMENTS: Final = (*PERIOD_ARGUMENTS, "time")
+TIME_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period", "time")
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -89,7 +88,6 @@ def _run(argv: Sequence[str]) -> int:
         _follow_time_zone(command, session)
         if "TZ" in os.environ and not used_zone():
             _check_time_zone(command, session)
-        _warn_of_repeated_flags(command, session)
         return run(command, session)
     except KeyboardInterrupt:
         session.fail(_interrupted(session))
@@ -103,37 +101,33 @@ def _run(argv: Sequence[str]) -> int:
 def _follow_time_zone(command: str, session: Session) -> None:
     """Make local times follow the car park's time zone, which every reply of the daemon names.
 
-    A command that parses local times first sends a request to learn the zone. `import` and
-    ``--time`` keep the machine's zone, because their times come from the clocks of devices.
+    A command that parses local times first sends a request to learn the zone.
     """
     given = vars(session.args)
-    if command == "import" or given.get("zone"):
+    if given.get("zone"):
         return
     ControlClient.on_zone = use_zone
-    has_period = any(isinstance(given.get(name), str) for name in PERIOD_ARGUMENTS)
-    is_list_import = command == "list" and given["action"] == "import"
-    if has_period or is_list_import or given.get("days") or given.get("hours"):
+    has_time = any(isinstance(given.get(name), str) for name in TIME_ARGUMENTS)
+    if has_time or _is_import(command, session) or given.get("days") or given.get("hours"):
         session.greet()
 
 
 def _check_time_zone(command: str, session: Session) -> None:
-    """Warn if this run may read or show local times, and ``TZ`` cannot be loaded."""
-    has_time = any(getattr(session.args, name, None) is not None for name in TIME_ARGUMENTS)
-    if has_time or command in LOCAL_TIME_COMMANDS or session.output == "table":
-        zone = unknown_zone(os.environ)
-        if zone is not None:
-            reason = f"the time zone {zone!r} in TZ is unknown here, so local times are UTC"
-            session.note("unknown_time_zone", reason, "correct TZ, or install the package tzdata")
-
-
-def _warn_of_repeated_flags(command: str, session: Session) -> None:
-    if (warning := repeated_flag_warning(command, session.args)) is None:
+    """If ``TZ`` cannot be loaded, refuse a run that reads local times, and warn if it may show
+    some. Raises UsageError."""
+    if (zone := unknown_zone(os.environ)) is None or getattr(session.args, "zone", None):
         return
-    text, hint = warning
-    if session.wants_json:
-        session.note("repeated_flag", text, hint)
-    else:
-        session.warn([text], [hint])
+    reason = f"the time zone {zone!r} in TZ is unknown here"
+    hint = "correct TZ, or install the package tzdata"
+    times = [it for name in TIME_ARGUMENTS if isinstance(it := vars(session.args).get(name), str)]
+    if _is_import(command, session) or any(map(is_local_time, times)):
+        raise UsageError(reason, hint)
+    if times or command in LOCAL_TIME_COMMANDS or session.output == "table":
+        session.note("unknown_time_zone", f"{reason}, so local times are UTC", hint)
+
+
+def _is_import(command: str, session: Session) -> bool:
+    return "import" in (command, getattr(session.args, "action", None))
 
 
 def _interrupted(session: Session) -> Trouble:

@@ -63,6 +63,18 @@ def machine_zone() -> tzinfo | None:
     return _loaded(*_local_zone(os.environ)) if _used else None
 
 
+def is_ambiguous(moment: datetime) -> bool:
+    """Whether this time lacks an offset, and means another instant on this machine than in the car
+    park. A device or a script may have written it in either zone."""
+    zone = machine_zone()
+    if zone is None or moment.tzinfo is not None:
+        return False
+    try:
+        return moment.replace(tzinfo=zone).timestamp() != moment.timestamp()
+    except ValueError, OverflowError:  # An end of the calendar.
+        return False
+
+
 @cache
 def _loaded(rule: str, path: str | None) -> tzinfo:
     try:

@@ -52,7 +52,9 @@ def test_one_file_serves_every_node_and_its_password_is_stored_nowhere(cluster: 
         assert {"gates.1.plates.2", "gates.2.barrier"} <= {it.device for it in lot.devices().items}
     assert Api(gary).ask("GET", "/v1/devices_export")[1]["file"] == exported
     assert Api(gary).ask("POST", "/v1/devices_apply", {"file": "[x"})[0] == 400
-    assert len(Api(gary).ask("POST", "/v1/devices_apply", {"file": "#"})[1]["items"]) == 2
+    assert Api(gary).ask("POST", "/v1/devices_apply", {"file": "#"})[0] == 400
+    removal = {"file": "#", "remove": True}
+    assert len(Api(gary).ask("POST", "/v1/devices_apply", removal)[1]["items"]) == 2
     assert Api(gary, "lane").ask("POST", "/v1/gates/1/plates", {})[0] == 404
     files = (it for it in cluster.root.rglob("*") if it.is_file())
     assert [it for it in files if PASSWORD.encode() in it.read_bytes()] == [file]

@@ -53,7 +53,7 @@ def test_a_node_loads_no_feature_that_is_turned_off(cluster: Cluster, node: Daem
     file = cluster.root / "devices.toml"
     with socket.create_server(("127.0.0.1", 0)) as broker:
         file.write_text(f'[mqtt]\nbroker = "127.0.0.1:{broker.getsockname()[1]}"\n')
-        node.read("devices", "apply", str(file))
+        node.read("devices", "apply", "--yes", str(file))
         until(lambda: "parkingd.devices.mqtt.service" in loaded(node), "MQTT is loaded")
     assert loaded(node) & NOT_NEEDED == {"paho"}
 
@@ -70,7 +70,7 @@ def test_the_first_device_and_its_first_car_load_no_package(cluster: Cluster, no
     pulses: list[Received] = []
     with StandInRelay("127.0.0.1", 0, pulses.append) as relay:
         file.write_text(DEVICES % relay.port)
-        node.read("devices", "apply", str(file))
+        node.read("devices", "apply", "--yes", str(file))
         node.read("enter", "ABC123", 1)
         until(lambda: pulses, "the barrier opens")
     late = loaded(node) - at_start

@@ -26,7 +26,7 @@ def test_texts_stay_text_and_urls_stay_secret_across_a_new_cookie(
         assert "no_heartbeat" in findings(node)[1]
         node.read("notify", "add", "monitor", f"http://{web}/{SECRET}", "--heartbeat")
         (empty := tmp_path / "devices.toml").write_text("[gates.1]\ndirection = 'in'")
-        node.read("devices", "apply", str(empty))
+        node.read("devices", "apply", "--yes", str(empty))
         node.read("leave")
         node.process.wait()
         node = cluster.start("gary", "--cookie", "another-cookie-of-this-lot")

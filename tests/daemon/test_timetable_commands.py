@@ -73,16 +73,6 @@ def test_the_screens_show_rows_holidays_and_limits_and_offer_visitors_no_space(c
         assert (park.lot().holidays, len(park.lot().admit_timetable)) == ((), 2)
 
 
-def test_a_repeated_flag_keeps_its_last_value_and_names_the_others(cluster):
-    node = cluster.start("ann")
-    flags = "--days", "mon-fri", "--hours", "7-19", "--days", "sat", "--hours", "9-14"
-    for words, hint in (("gate open 1", "sat 9-14'"), ("list add AB1", "a ticket has one pair")):
-        done = ctl_plain("--control", f"ipc://{node.control}", *words.split(), *flags)
-        assert (done.status, "sat 09:00-14:00" in done.out) == (0, True)
-        assert "ignored: --days mon-fri --hours 7-19" in " ".join(done.err.split())
-        assert hint in done.err
-
-
 @pytest.mark.parametrize(
     "words",
     [

@@ -33,7 +33,7 @@ class CountedLot:
 
     def apply(self, file, **options):
         """The warnings of `devices apply`, as one text."""
-        command = ApplyDevices(read_file(file, None), **options)
+        command = ApplyDevices(read_file(file, None), remove=True, **options)
         return " ".join(self.a.ask(command, DeviceChangeList).warnings)
 
     def enter(self, plate, gate=1):

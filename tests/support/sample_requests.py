@@ -67,9 +67,9 @@ from parkingd.protocol.wire.messages import Passage
 ID = bytes(range(16))
 GOOD: list[tuple[str, dict[object, object], object]] = [
     ("track", {"plate": "abc 123", "gate": 1, "request": ID}, Track("abc 123", 1, ID)),
-    ("track", {"plate": "", "gate": 5_000}, Track("", 5_000, None)),
+    ("track", {"plate": "?", "gate": 5_000}, Track("?", 5_000, None)),
     ("enter", {"plate": "abc 123", "gate": 1, "request": ID}, AskToEnter("abc 123", 1, ID)),
-    ("enter", {"plate": "", "gate": 2**31 - 1}, AskToEnter("", 2**31 - 1, None)),
+    ("enter", {"plate": "?", "gate": 2**31 - 1}, AskToEnter("?", 2**31 - 1, None)),
     (
         "enter",
         {"plate": "A", "gate": 1, "seen": [2**48, 2**64 - 1, "gary"]},

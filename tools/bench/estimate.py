@@ -41,7 +41,7 @@ CHANGES: Final = (
     ("a count of 0", "set_inside", {"inside": 0}),
     ("a count of 90,000", "set_inside", {"inside": 90_000}),
     ("reread-seconds", "set_reread_seconds", {"reread_seconds": 5}),
-    ("a loop", "devices_apply", {"file": LOOP_OUT}),
+    ("a loop", "devices_apply", {"file": LOOP_OUT, "remove": True}),
 )
 
 _Play = Callable[[Site, bool], Iterator[tuple[str, float]]]
@@ -81,7 +81,8 @@ def _stalls(site: Site, quick: bool) -> Iterator[tuple[str, float]]:
     site.ask("ann", "enter", plate=next(rows)[1], gate=1)  # This waits until the gate is served.
     yield "longest wait after count listed", longest_wait_s("set_count", count="listed")
     site.ask("ann", "set_group_spaces", group="staff", spaces=0)
-    site.ask("ann", "devices_apply", file=BOTH_WAYS)  # With a loop, both counts read the history.
+    # With a loop, both counts read the history.
+    site.ask("ann", "devices_apply", file=BOTH_WAYS, remove=True)
 
     def start_s(count: str) -> float:
         longest_wait_s("set_count", count=count)
@@ -101,7 +102,7 @@ def _memory(site: Site, quick: bool, devices: str = BOTH_WAYS) -> Iterator[tuple
     for name in ("ann", "bob"):
         site.start(name, *ports)
     site.settle()
-    site.ask("ann", "devices_apply", file=devices)
+    site.ask("ann", "devices_apply", file=devices, remove=True)
     site.ask("ann", "set_reread_seconds", reread_seconds=0)
     site.settle()
     site.stop("bob", is_power_cut=True)

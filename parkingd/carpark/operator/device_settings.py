@@ -60,6 +60,13 @@ def apply_devices(
     warnings = content.warnings
     devices = devices_in({name: text_of(table) for name, table in new.items()})
     removed = tuple(sorted(_names(metadata.devices) - _names(devices)))
+    if removed and not (command.remove or command.dry_run):
+        text = shortened(f"the file lacks these devices: {', '.join(removed)}")
+        hint = (
+            "nothing was changed; edit the file that `parkingd-ctl devices export` prints, or "
+            "remove them with --yes (in HTTP and Python: remove)"
+        )
+        return Failure(ErrorCode.USAGE, text, hint)
     if devices.has_cameras and not has_cameras:
         warnings += _set_camera_defaults(shared, devices, now, dry_run=command.dry_run)
     warnings += tuple(_loop_advice(metadata, devices))
@@ -159,8 +166,8 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
     """The table to store, with the password that it keeps. Raises UsageError."""
     table: dict[str, object] = json.loads(text)
     devices = devices_of(name, table)
-    for gate in (*devices.gates, *(it.get("gate") for it in devices.cameras.values())):
-        if isinstance(gate, int) and gate > gates:
+    for gate in devices.used_gates():
+        if gate > gates:
             what = f"{name}: there is no gate {gate}, because the car park has {gates}"
             raise UsageError(what, f"correct it, or run `parkingd-ctl set gates {gate}`")
     for device in devices.endpoints():

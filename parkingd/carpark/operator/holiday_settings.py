@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from parkingd.carpark.operator.mode_settings import extended, write_timetable
+from parkingd.carpark.operator.mode_settings import extended, is_retry, write_timetable
 from parkingd.core.lot.holidays import DATES_MAX, NO_HOLIDAYS, Holidays
 from parkingd.core.lot.modes import ADMISSION, Modes
 from parkingd.core.lot.registers import HOLIDAYS, KNOWN, OPEN
@@ -22,19 +22,19 @@ def set_holidays(shared: NodeContext, command: SetHolidays, now: Now) -> Change 
     today = modes.calendar.day(shared.clock.site_time(now).ms)
     given = Holidays.parse(command.holidays)
     old, new = modes.calendar.holidays.not_over(today), given.not_over(today)
-    is_retry = command.request and state.stays.request_effect(command.request)
-    if not is_retry and (refusal := _refusal(given, new, today)):
+    # A caller that gives the current list, or `none`, has named what it removes.
+    is_named = command.replace or command.current is not None or not given.periods
+    lost = Holidays() if is_named else old.since(today).without(new)
+    if not is_retry(shared, command) and (refusal := _refusal(given, new, lost, today)):
         return refusal
     change = SettingChange(HOLIDAYS, old.text, new.text)
     outcome = write_timetable(shared, command, (HOLIDAYS, new.stored), change, command.current, now)
     if not new.periods:
         return outcome
-    return extended(
-        outcome, "", *_warnings(modes, old.since(today).without(new), given.without(new))
-    )
+    return extended(outcome, "", *_warnings(modes, given.without(new)))
 
 
-def _refusal(given: Holidays, new: Holidays, today: int) -> Failure | None:
+def _refusal(given: Holidays, new: Holidays, lost: Holidays, today: int) -> Failure | None:
     if given.periods and not new.periods:
         reason = Coded("all these dates have passed", "holidays_all_past")
         hint = f"today is {date_text(today)}; `{NO_HOLIDAYS}` removes all holidays"
@@ -43,13 +43,14 @@ def _refusal(given: Holidays, new: Holidays, today: int) -> Failure | None:
         text = f"the list has {new.date_count} dates, and at most {DATES_MAX} are possible"
         reason = Coded(text, "too_many_holidays", max=DATES_MAX)
         return Failure(ErrorCode.USAGE, reason, "a range counts as two; add the last ones later")
+    if lost.periods:
+        text = f"the list lacks these coming holidays: {lost.text}"
+        reason = Coded(text, "holidays_would_be_lost", dates=lost.text)
+        return Failure(ErrorCode.USAGE, reason, "give them too, or remove them with --replace")
     return None
 
 
-def _warnings(modes: Modes, removed: Holidays, past: Holidays) -> Iterator[str]:
-    if removed.periods:
-        text = f"the new list replaces the old one, so these are no longer holidays: {removed.text}"
-        yield Coded(text, "holidays_removed", dates=removed.text)
+def _warnings(modes: Modes, past: Holidays) -> Iterator[str]:
     if past.periods:
         text = f"these dates have passed, and are omitted: {past.text}"
         yield Coded(text, "holidays_past", dates=past.text)

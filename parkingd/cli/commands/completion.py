@@ -48,6 +48,17 @@ _WORDS_BY_SETTING: Final = {
 _LITERAL: Final = re.compile(r"[a-z-]+(\|[a-z-]+)*")
 """A metavar that lists the possible words, such as ``open|close|auto``."""
 
+_BASH_EQUALS: Final = """
+_parkingd_without_equals() {
+  local program=${1##*/} words=() word
+  for word in "${COMP_WORDS[@]:0:COMP_CWORD}"; do [[ $word == = ]] || words+=("$word"); done
+  word=${COMP_WORDS[COMP_CWORD]}
+  local COMP_WORDS=("${words[@]}" "${word#=}") COMP_CWORD=${#words[@]}
+  "_shtab_${program//-/_}"
+}
+complete -o bashdefault -F _parkingd_without_equals parkingd parkingd-ctl"""
+"""Bash splits ``--output=json`` into three words, and shtab expects two."""
+
 
 def run_completion(session: Session, environ: Mapping[str, str]) -> int:
     """Run the command and return the exit status."""
@@ -69,7 +80,8 @@ def script_for(shell: str) -> str:
     parsers = (_ctl_tree(), daemon_parser())
     for parser in parsers:
         _add_values(parser)
-    return "\n".join(shtab.complete(parser, shell) for parser in parsers)
+    script = "\n".join(shtab.complete(parser, shell) for parser in parsers)
+    return script + _BASH_EQUALS if shell == "bash" else script
 
 
 def _ctl_tree() -> argparse.ArgumentParser:

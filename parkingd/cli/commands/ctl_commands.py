@@ -200,7 +200,8 @@ def _set(session: Session) -> int:
     verb, args = setting_of(given.what, given.number, given.group)
     if given.what in THRESHOLDS:
         args["clear"] = given.clear
-    args |= {"current": given.if_current, "reason": given.reason} | _weekly(session)
+    args |= {"current": given.if_current, "reason": given.reason}
+    args |= _weekly(session) | _replace(session)
     return session.emit(session.change(verb, args))
 
 
@@ -212,7 +213,7 @@ def _gate(session: Session) -> int:
     mode = "closed" if given.mode == "close" else given.mode
     args = {"gate": given.gate, "mode": mode, "reason": given.reason}
     if weekly := _weekly(session):
-        return session.emit(session.change("set_timetable", args | weekly))
+        return session.emit(session.change("set_timetable", args | weekly | _replace(session)))
     args |= {"current": given.if_current} | _end(session)
     return session.emit(session.change("set_mode", args))
 
@@ -225,6 +226,10 @@ def _weekly(session: Session) -> dict[str, str]:
         return {}
     zone = stored_zone(given.zone or "", os.environ)
     return {"days": given.days, "hours": given.hours, "zone": zone}
+
+
+def _replace(session: Session) -> dict[str, bool]:
+    return {"replace": True} if session.args.replace else {}
 
 
 def _end(session: Session) -> dict[str, int]:

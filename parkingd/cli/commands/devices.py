@@ -29,14 +29,16 @@ def _apply(session: Session) -> int:
         read_text(given.subject, DEVICE_FILE_BYTES_MAX), Path(given.subject).parent
     )
     args = {"file": file, "dry_run": given.dry_run, "reason": given.reason}
-    if _has_person(session) and not (given.yes or given.dry_run):
-        preview = session.call("devices_apply", args | {"dry_run": True})
+    if (given.yes or _has_person(session)) and not given.dry_run:
+        preview = session.call_batch("devices_apply", args | {"dry_run": True})
         if isinstance(preview, Trouble):
             return session.fail(preview)
-        if (removed := preview.get("removed")) and not _may_remove(session, removed):
-            hint = "to keep them, edit the file that `parkingd-ctl devices export` prints"
-            session.note("declined", "nothing was changed", session.with_target(hint))
-            return EXIT_NO
+        if removed := preview.get("removed"):
+            if not (given.yes or _may_remove(session, removed)):
+                hint = "to keep them, edit the file that `parkingd-ctl devices export` prints"
+                session.note("declined", "nothing was changed", session.with_target(hint))
+                return EXIT_NO
+            args["remove"] = True
     answer = session.call_batch("devices_apply", args)
     if isinstance(answer, Trouble) or session.wants_json:
         return session.emit(answer)

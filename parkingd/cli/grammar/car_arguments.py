@@ -88,8 +88,8 @@ def add_reading(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--time",
         metavar="TIME",
-        help="the time of the event, if it is recorded late: 15m (ago), 2h, 2026-08-01T12:30, in"
-        " local time, or in UTC with a Z; default: now",
+        help="the time of the event, if it is recorded late: 15m (ago), 2h, 2026-08-01T12:30+02:00,"
+        " or without the offset if this machine has the car park's time; default: now",
     )
 
 

@@ -20,7 +20,7 @@ from parkingd.cli.grammar import (
     notify_arguments,
     terminal_arguments,
 )
-from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
+from parkingd.cli.grammar.flags import PROGRAM, SingleValue, add_global_flags
 from parkingd.cli.grammar.journal_arguments import (
     add_log_flags,
     add_report_flags,
@@ -592,6 +592,7 @@ def parser_of(command: str) -> FlagParser:
         RETRY_NOTES if described.changes else "",
         table=described.table,
     )
+    parser.register("action", None, SingleValue)
     add_flags(parser, described)
     return parser
 

@@ -57,7 +57,10 @@ def add_devices(parser: argparse.ArgumentParser) -> None:
     )
     parser.add_argument("--dry-run", action="store_true", help="only say what apply would change")
     parser.add_argument(
-        "--yes", action="store_true", help="on a terminal, do not ask before apply removes a device"
+        "--yes",
+        action="store_true",
+        help="let apply remove the devices that the file lacks;"
+        " default: ask on a terminal, else refuse",
     )
     add_reason(parser)
 

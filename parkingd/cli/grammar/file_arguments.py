@@ -21,6 +21,12 @@ def add_import(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--gate", metavar="N", type=int, help="the gate for rows that have none; default: none"
     )
+    parser.add_argument(
+        "--zone",
+        metavar="ZONE",
+        help="the time zone of times without an offset, such as Europe/Berlin; default: that of the"
+        " car park, if this machine has the same time",
+    )
     add_file_format_flags(parser, CARS)
 
 

@@ -3,6 +3,8 @@
 import argparse
 from typing import Final
 
+from parkingd.errors import UsageError
+
 PROGRAM: Final = "parkingd-ctl"
 
 GLOBAL_FLAGS: Final = "Flags, before or after the command"
@@ -21,6 +23,31 @@ FLAGS_WITH_VALUE: Final = frozenset(
     }
 )
 FLAGS_WITHOUT_VALUE: Final = ("--json", "--version", "-h", "--help")
+
+_SEVERAL_IN_ONE: Final = {
+    "hours": "give all hours in one flag, such as --hours 7-12,13-19",
+    "days": "give all days in one flag, such as --days mon-wed,sat",
+}
+
+
+class SingleValue(argparse.Action):
+    """Stores the value of a flag, and refuses a second value that differs."""
+
+    def __call__(
+        self,
+        parser: argparse.ArgumentParser,
+        namespace: argparse.Namespace,
+        values: object,
+        option_string: str | None = None,
+    ) -> None:
+        """Store one value. Raises UsageError."""
+        first = vars(namespace).setdefault("first_values", {}).setdefault(self.dest, values)
+        is_other = first is not values and first != values  # NaN differs from itself.
+        # A wrapper script may give a global flag that its caller overrides.
+        if is_other and option_string not in (None, *FLAGS_WITH_VALUE):
+            hint = _SEVERAL_IN_ONE.get(self.dest, "give it once")
+            raise UsageError(f"{option_string} is given twice, with different values", hint)
+        setattr(namespace, self.dest, values)
 
 
 def add_global_flags(parser: argparse.ArgumentParser) -> None:

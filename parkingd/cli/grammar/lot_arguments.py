@@ -5,7 +5,6 @@ from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import setting_hint
-from parkingd.cli.grammar.repeated_flags import LastValue
 from parkingd.cli.grammar.shared_arguments import (
     add_reason,
 )
@@ -100,11 +99,10 @@ def add_set(parser: argparse.ArgumentParser) -> None:
 
 
 def _add_weekly(parser: argparse.ArgumentParser, about_hours: str) -> None:
-    parser.add_argument("--hours", metavar="HOURS", action=LastValue, help=about_hours)
+    parser.add_argument("--hours", metavar="HOURS", help=about_hours)
     parser.add_argument(
         "--days",
         metavar="DAYS",
-        action=LastValue,
         help="the weekdays on which those hours begin: mon-fri or sat,sun; default: every day",
     )
     parser.add_argument(
@@ -112,6 +110,11 @@ def _add_weekly(parser: argparse.ArgumentParser, about_hours: str) -> None:
         metavar="ZONE",
         help="the time zone of the days and hours; default: that of the car park, or else of this"
         " machine",
+    )
+    parser.add_argument(
+        "--replace",
+        action="store_true",
+        help="permit that weekdays lose their hours, or that coming holidays are removed",
     )
 
 
@@ -196,6 +199,8 @@ def check_set(_: str, given: argparse.Namespace) -> None:
     if (weekly := _weekly_flags(given)) and given.what != registers.ADMIT:
         example = f"{PROGRAM} set admit known --hours 19-7"
         raise UsageError(f"{given.what} takes no {weekly[0]}", example)
+    if given.replace and not (weekly or given.what == HOLIDAYS):
+        raise UsageError("--replace needs holidays, --hours or --days", "omit --replace")
     if given.what == GATE_NAME and given.if_current is not None:
         raise UsageError("gate-name takes no --if-current", f"{PROGRAM} set gate-name 1 'Nord 1'")
     if given.group is not None and given.what not in ("spaces", _LIMIT):
@@ -260,6 +265,8 @@ def check_gate(_: str, given: argparse.Namespace) -> None:
     of_hold = ends + _given_flags(given, "if_current")
     if given.mode in ("pulse", "dismiss") and (flags := of_hold + weekly):
         raise UsageError(f"gate {given.mode} changes no mode", f"omit {flags[0]}")
+    if given.replace and not weekly:
+        raise UsageError("--replace needs --hours or --days", "omit --replace")
     if len(ends) > 1:
         raise UsageError("a mode has only one end", "give either --for or --until")
     if weekly and of_hold:

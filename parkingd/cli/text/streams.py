@@ -40,13 +40,14 @@ class _GuardedFile(FileIO):
 
 def guarded(stream: TextIO) -> TextIO:
     """A replacement for an output stream, on which printing never raises: neither for a failed
-    write (see `write_error`), nor for a character that the encoding lacks."""
+    write (see `write_error`), nor for a character that the encoding lacks. Only a terminal keeps
+    the encoding of the locale; a file or a pipe gets UTF-8, so that no plate changes."""
     if not isinstance(stream, TextIOWrapper):
         return stream
     stream.flush()
     return TextIOWrapper(
         _GuardedFile(stream),
-        stream.encoding,
+        stream.encoding if stream.isatty() else "utf-8",
         errors="backslashreplace",
         line_buffering=stream.line_buffering,
         write_through=stream.write_through,

@@ -12,6 +12,7 @@ from typing import Final
 
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
+from parkingd.system.time_zones import is_ambiguous, machine_zone
 
 _AGO: Final = re.compile(r"(?P<count>[0-9]{1,9}) ?(?P<unit>[smhd])")
 _UNIT_MS: Final = {"s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
@@ -43,6 +44,14 @@ def duration_s(text: str) -> int | None:
     """The seconds of a duration such as ``90s`` or ``2h``; None for any other text."""
     found = _AGO.fullmatch(text.strip().lower())
     return None if found is None else int(found["count"]) * _UNIT_MS[found["unit"]] // 1_000
+
+
+def is_local_time(text: str) -> bool:
+    """Whether this is a day or a time without an offset, whose meaning depends on the time zone."""
+    try:
+        return _moment("", text, 0, FORMS).tzinfo is None
+    except UsageError:
+        return _TIME_OF_DAY.fullmatch(text.strip()) is not None
 
 
 def parse_start(flag: str, text: str, now_ms: int) -> int:
@@ -91,6 +100,12 @@ def parse_event_time(flag: str, text: str, now_ms: int) -> int:
     at_ms = _signed_ms(flag, text, now_ms)
     if at_ms < 0:
         raise UsageError(f"{flag}: {text!r} is before 1970", f"omit {flag} to use the current time")
+    if duration_s(text) is None and is_ambiguous(moment := _moment(flag, text, now_ms, FORMS)):
+        raise UsageError(
+            f"{flag}: {text!r} has no offset, and this machine is not in the car park's time zone",
+            f"write {moment.astimezone().isoformat()} for the car park's time, or "
+            f"{moment.replace(tzinfo=machine_zone()).isoformat()} for the machine's",
+        )
     return at_ms
 
 

@@ -6,6 +6,7 @@ if the lock file beside its control socket is held. The search covers the given 
 or else all those of this user and of the system.
 """
 
+import os
 from collections.abc import Mapping
 from pathlib import Path
 from typing import NamedTuple
@@ -21,6 +22,7 @@ from parkingd.system.rundir import (
     SYSTEM_DIR,
     Daemon,
     check_name,
+    dirs_of_all_users,
     find_daemons,
     hidden_directory,
     hidden_lock,
@@ -127,9 +129,21 @@ def _no_daemon(
         hint += f"; {elsewhere}" if name else ""
     elif SYSTEM_DIR in directories and has_service() and not find_daemons([SYSTEM_DIR], None):
         hint = "run `sudo systemctl start parkingd`; if that fails, `sudo parkingd-ctl doctor`"
+    elif other := _of_another_user(name, cluster, directories):
+        hint = (
+            f"{other.name} runs here as another user: run this command as that user, without sudo"
+        )
     elif name:
         # A suggestion to start it would create a second node of that name.
         hint = f"{elsewhere}; if it belongs to this one, start its daemon or service {looked}"
     else:
         hint = f"start one: parkingd{f' --cluster {cluster}' if cluster else ''} {looked}"
     return Trouble(CODE_NO_DAEMON, f"{who} is running here", hint)
+
+
+def _of_another_user(name: str | None, cluster: str | None, searched: list[Path]) -> Daemon | None:
+    """A daemon that root can see in the runtime directory of a user, after a default search."""
+    if os.geteuid() or SYSTEM_DIR not in searched:
+        return None
+    found = find_daemons(dirs_of_all_users(), cluster)
+    return next((it for it in found if name in (None, it.name)), None)

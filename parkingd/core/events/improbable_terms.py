@@ -1,10 +1,15 @@
-"""The warnings about typed hours and ends that are valid, but that hardly anybody means."""
+"""Refuses typed hours and ends that are well formed, but that hardly anybody means."""
 
 import re
-from collections.abc import Iterable, Sequence
 from typing import Final
 
-from parkingd.core.events.terms import DAY_MINUTES, minute_ranges, ranges_text, typed_items
+from parkingd.core.events.terms import (
+    DAY_MINUTES,
+    minute_ranges,
+    parse_hours,
+    ranges_text,
+    typed_items,
+)
 from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import DAY_MS
 
@@ -16,33 +21,30 @@ _SHORT_END: Final = re.compile(r"-(?:[1-9](?:[:.]\d\d)?|1[01])\Z")
 _CENTURY_MS: Final = 36_525 * DAY_MS
 _YEAR_9999_MS: Final = 253_370_764_800_000 - DAY_MS
 """Programs write a date in this year to mean "no end". One day is allowed for the time zone."""
-_SHOWN_MAX: Final = 5
 
 
-def improbable_hours(texts: Iterable[str]) -> list[Coded]:
-    """A warning for each typed range that passes midnight, but was probably written for a 12-hour
-    clock. The texts must be valid hours. Canonical text never causes a warning."""
-    warnings = []
-    for typed in dict.fromkeys(it for text in texts for it in typed_items(text)):
+def unambiguous_hours(text: str) -> str:
+    """The canonical form of typed hours. Raises ValueError if they are invalid, or if a range
+    passes midnight but was probably written for a 12-hour clock. Canonical text always passes."""
+    canonical = parse_hours(text)
+    for typed in typed_items(text):
         ((start, end),) = minute_ranges(typed)
         if start < _ONE_PM_MINUTES and end > DAY_MINUTES and _SHORT_END.search(typed):
             read = ranges_text(((start, end),))
             meant = ranges_text(((start, end - _HALF_DAY_MINUTES),))
-            text = f"the hours {typed} are read as {read}, until the next day;"
-            text += f" for the same day, write {meant}"
-            warnings.append(Coded(text, "hours_pass_midnight", typed=typed, read=read, meant=meant))
-    return warnings[:_SHOWN_MAX]
+            reason = f"the hours {typed} may mean {meant} or {read}: write one of these"
+            raise ValueError(
+                Coded(reason, "hours_pass_midnight", typed=typed, read=read, meant=meant)
+            )
+    return canonical
 
 
-def is_improbable_end(until_ms: int, now_ms: int) -> bool:
+def is_improbable_end(until_ms: int | None, now_ms: int) -> bool:
     """Whether this end is over 100 years ahead, and is not a placeholder for "no end"."""
-    return now_ms + _CENTURY_MS < until_ms < _YEAR_9999_MS
+    return until_ms is not None and now_ms + _CENTURY_MS < until_ms < _YEAR_9999_MS
 
 
-def improbable_ends(texts: Sequence[str]) -> list[str]:
-    """The warning about these improbable ends, if there are any."""
-    if not texts:
-        return []
-    ends = ", ".join(texts[:_SHOWN_MAX]) + (", ..." if len(texts) > _SHOWN_MAX else "")
-    text = f"an end is over 100 years ahead: {ends}; check the year and its calendar"
-    return [Coded(text, "end_far_ahead", ends=ends)]
+def far_end(end: str) -> Coded:
+    """The refusal of an improbable end, which is given as a text."""
+    text = f"the end {end} is over 100 years ahead: check the year, or write 9999-12-31 for no end"
+    return Coded(text, "end_far_ahead", ends=end)

@@ -257,6 +257,11 @@ class Devices:
         exits = self.loops(is_entry=False)
         return entrances == {LOOP} or not all(self.reads_plates(it, is_entry=False) for it in exits)
 
+    def used_gates(self) -> list[int]:
+        """The gates that have a table, or that the table of a camera names."""
+        of_cameras = (it.get("gate") for it in self.cameras.values())
+        return [*self.gates, *(it for it in of_cameras if isinstance(it, int))]
+
     def is_exit(self, gate: int) -> bool:
         """Whether this gate only leads out, by its own table or else by its cameras."""
         if gate in self.gates:

@@ -54,6 +54,8 @@ class ListOptions(NamedTuple):
     choices: Choices = NO_CHOICES
     name: str = "-"
     """The name of the file."""
+    has_zone: bool = False
+    """Whether the user has chosen the zone of the times without an offset."""
 
 
 class DetectedFormat(NamedTuple):
@@ -226,7 +228,13 @@ class CarList:
             table, lines = block
             if table not in readers:
                 readers[table] = RowReader(
-                    self._file, table, self._options.choices, self._dates, gate_of, self._warn
+                    self._file,
+                    table,
+                    self._options.choices,
+                    self._dates,
+                    gate_of,
+                    self._warn,
+                    has_zone=self._options.has_zone,
                 )
             yield readers[table].rows(lines, self.questions)
 

@@ -18,6 +18,7 @@ from parkingd.formats.lists.marks import about_mark, word_for
 from parkingd.formats.lists.moments import (
     MINUTE_MS,
     DateOrders,
+    NaiveTimes,
     has_clock,
     is_clock,
     is_placeholder,
@@ -85,6 +86,8 @@ class RowReader:
         dates: DateOrders,
         gate_of: Callable[[str], int | None],
         warn: Callable[[int, str], None],
+        *,
+        has_zone: bool,
     ) -> None:
         """``gate_of`` maps a cell, even an empty one, to its gate. ``warn`` receives the line and
         the description of every guess."""
@@ -103,8 +106,10 @@ class RowReader:
         self._said = lru_cache(1_024)(self._direction)
         self._titles = tuple(filter(limit_in, table.titles))
         utc = {it.field for it in table.columns if {"utc", "gmt"} & set(words_of(it.name))}
-        self._came = TimeColumn(dates.order, bool(utc & {"time", "date"}))
-        self._left = TimeColumn(dates.order, bool(utc & {"time", "date", "exit-time", "exit-date"}))
+        local = NaiveTimes.LOCAL if has_zone else NaiveTimes.UNAMBIGUOUS
+        came = NaiveTimes.UTC if utc & {"time", "date"} else local
+        left = NaiveTimes.UTC if utc & {"exit-time", "exit-date"} else came
+        self._came, self._left = TimeColumn(dates.order, came), TimeColumn(dates.order, left)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
 
     def rows(self, block: Block, questions: Questions) -> Sequence[AnyRow]:
@@ -251,7 +256,7 @@ class RowReader:
         """The exit time; None if it is a placeholder, or a planned exit in the future. Raises
         ValueError."""
         if since_ms is not None and is_clock(left):
-            left_ms, is_next_day = next_clock_ms(left, since_ms, self._left.is_utc)
+            left_ms, is_next_day = next_clock_ms(left, since_ms, self._left.naive)
             if is_next_day:
                 self._warn(line, OVERNIGHT)
         else:

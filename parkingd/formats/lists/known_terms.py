@@ -9,9 +9,9 @@ from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, Ticket
 from parkingd.core.events.improbable_terms import (
-    improbable_ends,
-    improbable_hours,
+    far_end,
     is_improbable_end,
+    unambiguous_hours,
 )
 from parkingd.core.events.terms import (
     HOLDER_LENGTH_MAX,
@@ -19,11 +19,10 @@ from parkingd.core.events.terms import (
     PERMIT_LENGTH_MAX,
     Terms,
     parse_days,
-    parse_hours,
 )
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
-from parkingd.core.remarks import Coded, reworded
+from parkingd.core.remarks import Coded
 from parkingd.formats.documents.spreadsheet import unescape_formula
 from parkingd.formats.lists.choices import JOINED, NO_CHOICES, Choices
 from parkingd.formats.lists.known_cells import (
@@ -165,22 +164,18 @@ class TermsReader:
         if from_ms is not None and until_ms is not None and until_ms <= from_ms:
             text = f"it ends ({end}) before it begins ({start})"
             raise ValueError(Coded(text, "ends_before_start"))
-        if until_ms and not self._is_export and is_improbable_end(until_ms, self._now_ms):
-            text = f"the end {end} is over 100 years ahead: check the year, or write never"
-            raise ValueError(reworded(improbable_ends([end])[0], text))
+        if not self._is_export and is_improbable_end(until_ms, self._now_ms):
+            raise ValueError(far_end(end))
         days, hours = (_limiting(texts[it].strip("[]")) for it in ("days", "hours"))
         flags = self._options.defaults
         terms = Terms(
             from_ms if start else flags.terms.from_ms,
             parse_days(days) if texts["days"] else flags.terms.days,
-            parse_hours(hours) if texts["hours"] else flags.terms.hours,
+            unambiguous_hours(hours) if texts["hours"] else flags.terms.hours,
             texts["zone"] or flags.terms.zone,
             texts["permit"] or flags.terms.permit,
             texts["holder"] or flags.terms.holder,
         )
-        for doubt in improbable_hours([hours] if hours else []):
-            text = "the hours {typed} may mean {meant} or {read}: write one of these"
-            raise ValueError(reworded(doubt, text.format_map(doubt.values)))
         omitted = self._omitted_fields(line.lacks) if line.lacks else self._omitted
         if start and "from_ms" in omitted:
             omitted = tuple(it for it in omitted if it != "from_ms")

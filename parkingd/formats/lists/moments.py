@@ -2,15 +2,17 @@
 
 Year-month-day, dots (always day.month.year), names of months and seconds since 1970 each have one
 meaning. ``01/08/2026`` has two: the other dates of the list decide (`DateOrders`), and if they do
-not, the user must. A time without a zone is local time of this machine.
+not, the user must.
 """
 
 import re
 from datetime import UTC, datetime, time, timedelta, timezone
+from enum import Enum, auto
 from typing import Final
 
 from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
 from parkingd.formats.lists.choices import DAY_FIRST, MONTH_FIRST
+from parkingd.system.time_zones import is_ambiguous
 
 BEFORE_1970: Final = "is before 1970"
 MINUTE_MS: Final = 60_000
@@ -82,6 +84,19 @@ _MONTHS: Final = {
 _NOT_A_TIME: Final = (
     "is not a time such as 2026-08-01 08:00, 01.08.2026 08:00 or 2026-08-01T08:00:00Z"
 )
+_AMBIGUOUS: Final = (
+    "has no offset, and this machine is not in the car park's time zone: add --zone with the zone "
+    "of the file"
+)
+
+
+class NaiveTimes(Enum):
+    """What a time without an offset means."""
+
+    LOCAL = auto()
+    UTC = auto()
+    UNAMBIGUOUS = auto()
+    """Local time, which is refused where the machine and the car park disagree about it."""
 
 
 class DateOrders:
@@ -148,13 +163,16 @@ def joined(date: str, time: str) -> str:
     return f"{_MIDNIGHT.sub('', date)} {time}"
 
 
-def wall_ms(text: str, order: str | None, is_utc: bool = False) -> int | str:
+def wall_ms(text: str, order: str | None, naive: NaiveTimes = NaiveTimes.LOCAL) -> int | str:
     """The time in milliseconds since 1970, or an error text that continues a sentence about the
     time."""
     moment = _moment(text, order)
     if isinstance(moment, str):
         return moment
-    at_ms = ms_of(moment.replace(tzinfo=UTC) if is_utc and moment.tzinfo is None else moment)
+    is_utc = naive is NaiveTimes.UTC and moment.tzinfo is None
+    at_ms = ms_of(moment.replace(tzinfo=UTC) if is_utc else moment)
+    if naive is NaiveTimes.UNAMBIGUOUS and is_ambiguous(moment) and not is_placeholder(at_ms):
+        return _AMBIGUOUS
     return at_ms if at_ms >= 0 else BEFORE_1970
 
 
@@ -166,14 +184,14 @@ def is_placeholder(at_ms: int | str) -> bool:
     return not PLACEHOLDER_MS < at_ms < WALL_MS_MAX - PLACEHOLDER_MS
 
 
-def next_clock_ms(clock: str, after_ms: int, is_utc: bool) -> tuple[int | str, bool]:
+def next_clock_ms(clock: str, after_ms: int, naive: NaiveTimes) -> tuple[int | str, bool]:
     """The first moment from ``after_ms`` on with this time of day, as `wall_ms` returns it, and
     whether that is on the next day."""
-    day = datetime.fromtimestamp(after_ms / 1_000, UTC if is_utc else None).date()
-    at_ms = wall_ms(f"{day} {clock}", None, is_utc)
+    day = datetime.fromtimestamp(after_ms / 1_000, UTC if naive is NaiveTimes.UTC else None).date()
+    at_ms = wall_ms(f"{day} {clock}", None, naive)
     if isinstance(at_ms, str) or at_ms > after_ms - MINUTE_MS:  # The clock may lack the seconds.
         return at_ms if isinstance(at_ms, str) else max(at_ms, after_ms), False
-    return wall_ms(f"{day + timedelta(days=1)} {clock}", None, is_utc), True
+    return wall_ms(f"{day + timedelta(days=1)} {clock}", None, naive), True
 
 
 def needs_order(text: str) -> bool:

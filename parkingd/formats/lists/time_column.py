@@ -4,7 +4,7 @@ import re
 from functools import lru_cache
 from typing import Final
 
-from parkingd.formats.lists.moments import MINUTE_MS, wall_ms
+from parkingd.formats.lists.moments import MINUTE_MS, NaiveTimes, wall_ms
 
 HOURS_KEPT: Final = 16_384
 """The size of the cache of parsed hours: enough for a year of rows in any order."""
@@ -16,9 +16,9 @@ _MINUTES: Final = re.compile(r"([^:]*\d):([0-5]\d)(?::([0-5]\d))?(?![:.,\d])(.*)
 class TimeColumn:
     """The times of one column."""
 
-    def __init__(self, order: str | None, is_utc: bool) -> None:
+    def __init__(self, order: str | None, naive: NaiveTimes) -> None:
         """The arguments are those of `wall_ms`."""
-        self._order, self.is_utc = order, is_utc
+        self._order, self.naive = order, naive
         self._hour_ms = lru_cache(HOURS_KEPT)(self._start_ms)
 
     def wall_ms(self, text: str) -> int | str:
@@ -28,12 +28,12 @@ class TimeColumn:
             before, minute, second, after = found.groups()
             if (hour_ms := self._hour_ms(before, second is not None, after)) is not None:
                 return hour_ms + MINUTE_MS * int(minute) + 1_000 * int(second or 0)
-        return wall_ms(text, self._order, self.is_utc)
+        return wall_ms(text, self._order, self.naive)
 
     def _start_ms(self, before: str, has_seconds: bool, after: str) -> int | None:
         """The start of the hour with this text around its minutes. None if the text is not a valid
         hour, or the clocks change within it."""
         ends = (":00:00", ":59:59") if has_seconds else (":00", ":59")
-        first_ms, last_ms = (wall_ms(before + it + after, self._order, self.is_utc) for it in ends)
+        first_ms, last_ms = (wall_ms(before + it + after, self._order, self.naive) for it in ends)
         length_ms = 59 * MINUTE_MS + (59_000 if has_seconds else 0)
         return first_ms if isinstance(first_ms, int) and last_ms == first_ms + length_ms else None

@@ -8,12 +8,13 @@ import re
 from collections.abc import Callable
 from typing import Final, Literal, NamedTuple
 
-from parkingd.core.events.terms import HOLDER_LENGTH_MAX, PERMIT_LENGTH_MAX, parse_days, parse_hours
+from parkingd.core.events.improbable_terms import unambiguous_hours
+from parkingd.core.events.terms import HOLDER_LENGTH_MAX, PERMIT_LENGTH_MAX, parse_days
 from parkingd.core.lot import access
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.lot.registers import DISPLAY_NAME_MAX, HostAddresses
-from parkingd.core.plates.normalization import normalise_plate
+from parkingd.core.plates.normalization import NO_READING, REGION_MARK, normalise_plate
 from parkingd.core.remarks import Coded, reworded
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
 from parkingd.core.time.zones import ZONE_LENGTH_MAX
@@ -181,6 +182,16 @@ def _plate(value: object, where: str) -> str:
     return check_text(value, where)
 
 
+def _plate_read(value: object, where: str) -> str:
+    """The plate of a car at a gate. An invalid one counts as an unreadable car, but an empty one is
+    rather an unset variable."""
+    plate = _plate(value, where)
+    if not plate.partition(REGION_MARK)[0].strip():
+        hint = f"for a car without a readable plate, give --no-plate, or the plate {NO_READING}"
+        raise UsageError(f"{where} is empty", hint)
+    return plate
+
+
 def _plate_candidates(value: object, where: str) -> tuple[str, ...]:
     return tuple(_plate(it, where) for it in check_list(value, PLATE_CANDIDATES_MAX, where))
 
@@ -247,7 +258,7 @@ def parsed_text(
 def typed_text(
     parse: Callable[[str], object], example: str, length_max: int = TEXT_LENGTH_MAX
 ) -> Text:
-    """A text that ``parse`` accepts. It stays as it was typed, so that a warning can quote it."""
+    """A text that ``parse`` accepts. It stays as it was typed, for a later step."""
 
     def unchanged(text: str) -> str:
         parse(text)
@@ -347,6 +358,7 @@ GATE: Final = Number(1, GATE_NUMBER_MAX)
 WALL_MS: Final = Number(0, WALL_MS_MAX)
 ACCESS: Final = Choice(("allow", "deny"))
 PLATE: Final = Text(1, None, _plate)
+PLATE_READ: Final = Text(1, None, _plate_read)
 PLATE_CANDIDATES: Final = Encoded(None, _plate_candidates)
 SEARCH_TEXT: Final = Text(0, None, _search_text)
 NORMALISED_PLATE: Final = Text(1, None, _normalised_plate)
@@ -361,7 +373,7 @@ REASON: Final = Text(0, TEXT_LENGTH_MAX, _reason)
 GROUP: Final = Text(0, GROUP_LENGTH_MAX, _group)
 NAMED_GROUP: Final = Text(1, GROUP_LENGTH_MAX, _named_group)
 DAYS: Final = parsed_text(parse_days, "mon-fri")
-HOURS: Final = typed_text(parse_hours, "08:00-18:00")
+HOURS: Final = parsed_text(unambiguous_hours, "08:00-18:00")
 ZONE: Final = _name(ZONE_LENGTH_MAX)
 HOLDER: Final = _name(HOLDER_LENGTH_MAX)
 PERMIT: Final = _name(PERMIT_LENGTH_MAX)

@@ -2,7 +2,8 @@
 
 from typing import Final
 
-from parkingd.core.events.terms import Terms, parse_hours
+from parkingd.core.events.improbable_terms import unambiguous_hours
+from parkingd.core.events.terms import Terms
 from parkingd.core.lot.holidays import EXAMPLE_HOLIDAYS, NO_HOLIDAYS, Holidays
 from parkingd.core.lot.weekly_hours import (
     EXAMPLE_ROWS,
@@ -14,6 +15,7 @@ from parkingd.core.lot.weekly_hours import (
 from parkingd.errors import UsageError
 from parkingd.protocol.api.arguments import (
     DAYS,
+    FLAG,
     TIME,
     ZONE,
     Argument,
@@ -32,7 +34,12 @@ def _rows(text: str) -> tuple[Terms, ...]:
     """The rows of a text of hours, of rows, or of `NO_HOURS`. Raises ValueError."""
     if text.strip().lower() == NO_HOURS:
         return ()
-    return parse_rows(text) if names_days(text) else (Terms(hours=parse_hours(text)),)
+    if not names_days(text):
+        return (Terms(hours=unambiguous_hours(text)),)
+    rows = parse_rows(text)
+    for _, hours in typed_rows(text):
+        unambiguous_hours(hours)
+    return rows
 
 
 END_ARGUMENTS: Final = (
@@ -48,6 +55,9 @@ WEEKLY_ARGUMENTS: Final = (
         f" as '{EXAMPLE_ROWS}'; {NO_HOURS} removes days and hours",
     ),
     Argument("zone", ZONE, "The time zone of days and hours; default: the lot's, or the node's"),
+)
+REPLACE: Final = Argument(
+    "replace", FLAG, "Permit the loss of coming holidays or of weekdays", default=False
 )
 HOLIDAYS: Final = required(
     "holidays",
@@ -68,29 +78,29 @@ def prepare_timetable(fields: dict[str, object]) -> dict[str, object]:
     if not (fields["days"] or str(fields["hours"] or "").strip()):
         hint = f"give hours such as 6-19 or 0-24, or {NO_HOURS} to remove them"
         raise UsageError("the hours of the timetable are missing", hint)
-    rows, typed_hours = _take_rows(fields)
-    return fields | {"rows": rows, "typed_hours": typed_hours}
+    rows = _take_rows(fields)
+    return fields | {"rows": rows}
 
 
 def prepare_admission(fields: dict[str, object]) -> dict[str, object]:
     """Combine the values of `WEEKLY_ARGUMENTS` for admission. Raises UsageError."""
-    rows, typed_hours = _take_rows(fields)
+    rows = _take_rows(fields)
     is_weekly = any(it.is_weekly for it in rows)
-    return fields | {"rows": rows if is_weekly else (), "typed_hours": typed_hours}
+    return fields | {"rows": rows if is_weekly else ()}
 
 
-def _take_rows(fields: dict[str, object]) -> tuple[tuple[Terms, ...], tuple[str, ...]]:
-    """Remove `WEEKLY_ARGUMENTS` from the fields. Returns the rows, and their hours as typed."""
+def _take_rows(fields: dict[str, object]) -> tuple[Terms, ...]:
+    """Remove `WEEKLY_ARGUMENTS` from the fields. Returns the rows."""
     days, hours, zone = (str(fields.pop(it.name) or "") for it in WEEKLY_ARGUMENTS)
     rows = tuple(it._replace(zone=zone) for it in _rows(hours))
     if not names_days(hours):
-        return (rows[0]._replace(days=days),), (hours,)
+        return (rows[0]._replace(days=days),)
     if not rows:
         if days:
             hint = "to remove some days, give the remaining days with their hours"
             raise UsageError(f"the hours {NO_HOURS!r} apply to all days", hint)
-        return (), ()
+        return ()
     if days:
         hint = f"give all days with their hours, as in {EXAMPLE_ROWS!r}"
         raise UsageError("the days are given twice: alone, and with the hours", hint)
-    return rows, tuple(typed for _, typed in typed_rows(hours))
+    return rows

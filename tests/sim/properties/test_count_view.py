@@ -22,7 +22,9 @@ PLATES = ("VAN401", "VAN402", "VAN403", "VAN4O1", "VAN40", "OLXY77", "OLXY71", "
 
 def a_request(rng):
     if rng.random() < 0.02:
-        return ApplyDevices(read_file(rng.choice((BOTH_WAYS, BOTH_WAYS, LOOP_OUT)), None))
+        return ApplyDevices(
+            read_file(rng.choice((BOTH_WAYS, BOTH_WAYS, LOOP_OUT)), None), remove=True
+        )
     plate = {"plate": rng.choice(PLATES)}
     car = plate | {"gate": rng.randint(1, 2)}
     *requests, weights = zip(

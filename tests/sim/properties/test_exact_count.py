@@ -30,7 +30,7 @@ def test_the_count_equals_the_cars_inside(site, devices, seed):
     (box,) = stage.found("a", pause_guard_ms=10**10)
     box.ask(SetRule("count", "likely", None), Change)
     box.ask(SetRule("reread", 0, None), Change)
-    box.ask(ApplyDevices(read_file(DEVICES[devices], None)), DeviceChangeList)
+    box.ask(ApplyDevices(read_file(DEVICES[devices], None), remove=True), DeviceChangeList)
     zero_ms = stage.mono_ms
     counts = sorted(rng.uniform(3, 15) * DAY for _ in range(3 * (seed % 2)))
     fitted = min(counts, default=0)

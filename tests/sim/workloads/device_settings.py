@@ -55,7 +55,7 @@ class DeviceSettings:
     def apply(self, tables: dict[str, str]) -> None:
         """Replace the tables of the lot, at any node."""
         self._applied.update(tables.items())
-        self._workload.ask(ApplyDevices(DeviceTables(dict(tables))), lambda _: None)
+        self._workload.ask(ApplyDevices(DeviceTables(dict(tables)), remove=True), lambda _: None)
 
     def _check_whole(self, name: str, node: Node) -> None:
         for table in node.state.metadata.texts.whole().items():

@@ -70,7 +70,7 @@ class Mosquitto:
         """Give the lot this broker. ``more``: further keys of ``[mqtt]``, and further tables."""
         file = self.folder / "devices.toml"
         file.write_text(f'[mqtt]\nbroker = "127.0.0.1:{self.node_port}"\n{more}')
-        daemon.read("devices", "apply", str(file))
+        daemon.read("devices", "apply", "--yes", str(file))
 
     def publish(self, topic: str, payload: str | bytes, *, retain: bool = False) -> None:
         self._client.publish(topic, payload, qos=1, retain=retain).wait_for_publish(20)

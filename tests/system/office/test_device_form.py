@@ -43,7 +43,7 @@ class Form:
     def store(self, file: str) -> None:
         path = self._folder / "devices.toml"
         path.write_text(f"# Devices\n{file}", encoding="utf-8")
-        self.node.read("devices", "apply", str(path))
+        self.node.read("devices", "apply", "--yes", str(path))
 
     def tables(self) -> dict[str, Any]:
         return tomllib.loads(self.node.read("devices", "export")["file"])

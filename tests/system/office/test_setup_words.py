@@ -41,7 +41,7 @@ def test_the_set_up_shows_the_shared_address_and_german_faults(
         node.wait_for("ready")
         node.read("set", "address", SHARED)
         (tmp_path / "devices.toml").write_text(LANE % free_port())
-        node.read("devices", "apply", str(tmp_path / "devices.toml"))
+        node.read("devices", "apply", "--yes", str(tmp_path / "devices.toml"))
         fetch(f"127.0.0.1:{api}", "/v1/gates/1/plates", {"plate": "A1"}, json_headers("wrong"))
         link = urlsplit(node.read("user", "add", "manager", "operator")["link"])
         assert link.hostname == SHARED

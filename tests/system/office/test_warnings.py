@@ -65,7 +65,7 @@ def test_a_lane_that_has_lost_only_its_tag_reader_is_not_out_of_service(
     both = r'plates = [\1, { format = "tag", topic = "tag" }]'
     tables = re.sub(r"plates = (.*)", both, file.read_text(), count=1)
     file.write_text(f'mqtt.broker = "127.0.0.1:{free_port()}"\n{tables}')
-    lot.last.read("devices", "apply", str(file))
+    lot.last.read("devices", "apply", "--yes", str(file))
     desk.sees("North, in: tags do not open the barrier.", ".status.is-critical")
     desk.sees("Nothing arrives from the tag reader.", ".gate.is-down")
     assert "Out of service" not in desk.text()
@@ -136,4 +136,4 @@ def test_the_set_up_is_explained_in_plain_words(
 def break_first_relay(lot: AttendedLot, root: Path) -> None:
     file = root / "devices.toml"
     file.write_text(re.sub(r":\d+", f":{free_port()}", file.read_text(), count=1))
-    lot.last.read("devices", "apply", str(file))
+    lot.last.read("devices", "apply", "--yes", str(file))

@@ -82,9 +82,15 @@ def test_bash_completes_what_is_typed(home: Path) -> None:
             echo "${COMPREPLY[*]}"
         done <typed
     """
-    (home / "typed").write_text("".join(f"{line}\n" for line in TYPED))
+    # Bash makes a word of each equals sign.
+    typed = TYPED | {
+        "parkingd-ctl lot --output = ta": "table",
+        "parkingd-ctl --output = json lot --color =": "auto always never",
+        "parkingd --config = cars-of-to": "cars-of-today.csv",
+    }
+    (home / "typed").write_text("".join(f"{line}\n" for line in typed))
     offered = run_shell([bash, "--norc", "-c", program], home)
-    assert dict(zip(TYPED, offered, strict=True)) == TYPED
+    assert dict(zip(typed, offered, strict=True)) == typed
 
 
 @pytest.mark.slow

@@ -746,7 +746,7 @@ def test_a_file_without_a_readable_row_gives_a_result_and_status_1(
 @pytest.mark.parametrize(
     ("zone", "is_reported"), [("Europe/Berlin", True), ("CET-1CEST", False), ("Etc/UTC", False)]
 )
-def test_an_import_reports_a_time_zone_without_a_file(
+def test_an_import_refuses_a_time_zone_without_a_file(
     ctl: Ctl,
     server: RunningServer,
     tmp_path: Path,
@@ -760,7 +760,7 @@ def test_an_import_reports_a_time_zone_without_a_file(
         patch.setenv("TZDIR", str(tmp_path))
         run = ctl("import", str(tmp_path / "cars.csv"), "--json")
     time.tzset()
-    assert (run.status, "unknown_time_zone" in run.err) == (0, is_reported)
+    assert (run.status, "tzdata" in run.err) == (2 if is_reported else 0, is_reported)
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,8 @@ from tests.support.watching import status
 
 
 def command(file: str, **more: Any) -> ApplyDevices:
-    return ApplyDevices(read_file(file, lambda _, device: (device.secret, "SEALED")), **more)
+    content = read_file(file, lambda _, device: (device.secret, "SEALED"))
+    return ApplyDevices(content, **{"remove": True} | more)
 
 
 def apply(box: Box, file: str, **more: Any) -> list[tuple[str, ...]]:

@@ -8,11 +8,12 @@ import pytest
 
 from parkingd.core.lot.chunked_registers import ChunkedRegisters
 from parkingd.errors import LocalError
-from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices
+from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices, SetGates
 from parkingd.protocol.api.device_refusals import CAMERA
-from parkingd.protocol.api.facts import DevicesConfigured
+from parkingd.protocol.api.facts import DevicesConfigured, MergePermitted
 from parkingd.protocol.api.outcomes import (
     CameraList,
+    Change,
     DeviceFile,
     DeviceList,
     Failure,
@@ -107,9 +108,31 @@ def test_lots_that_merge_have_the_devices_of_both() -> None:
     assert a.node.lot != b.node.lot
     apply(a, lane())
     apply(b, SIGN)
-    b.start(knows=["a"])
+    b.observe(MergePermitted(a.address))
     stage.pass_ms(10_000)
     assert tomllib.loads(export(a)) == tomllib.loads(export(b)) == tomllib.loads(lane() + SIGN)
+
+
+@pytest.mark.parametrize("file", ["# no device", SIGN])
+def test_a_file_removes_a_device_only_with_consent(file: str) -> None:
+    (a,) = Stage().found("a")
+    apply(a, lane())
+    before = export(a)
+    assert "gates.1.barrier" in a.ask(command(file, remove=False), Failure).reason
+    assert apply(a, file, remove=False, dry_run=True)
+    assert export(a) == before
+    assert apply(a, lane() + SIGN, remove=False)
+
+
+@pytest.mark.parametrize(
+    "file",
+    ['gates.3.direction = "in"', 'cameras.west = { plate = "p", gate = 3, direction = "in" }'],
+)
+def test_the_number_of_gates_cannot_drop_below_the_gate_of_a_device(file: str) -> None:
+    (a,) = Stage().found("a")
+    apply(a, file)
+    assert a.ask(SetGates(2, None), Failure).reason.values == {"gate": 3}
+    assert a.ask(SetGates(3, None), Change).created
 
 
 def test_a_password_is_never_shown_and_is_kept_only_for_its_login() -> None:

@@ -72,7 +72,7 @@ class Site:
             )
             table = {"direction": way, "plates": cameras, "barrier": barrier}
             tables[f"gates.{gate}"] = text_of(table)
-        self.box.submit(ApplyDevices(DeviceTables(tables)))
+        self.box.submit(ApplyDevices(DeviceTables(tables), remove=True))
         self.stage.pass_ms(3_000)
         self.cameras = {box.name: CameraRegistry() for box in self.boxes}
         for box in self.boxes:

@@ -82,15 +82,16 @@ def test_a_holiday_survives_a_power_cut_and_a_wrong_clock_offers_no_space():
     assert do(box, "lot")["closed_to_visitors"]
 
 
-def test_a_new_list_names_the_dates_that_it_removes_or_omits():
+@pytest.mark.parametrize(
+    "consent", [{"replace": True}, {"current": "2027-01-01..2027-01-06,2027-04-02"}]
+)
+def test_a_new_list_removes_a_coming_date_only_with_consent(consent):
     (box,) = site("a")
+    holidays(box, "2027-01-01..2027-01-06")
     holidays(box, "2027-01-01..2027-01-06,2027-04-02")
-    answer = holidays(box, "2026-12-24,2027-01-04..2027-01-05,2027-05-01")
-    assert codes(answer) == ["holidays_removed", "holidays_past"]
-    assert [it.rpartition(" ")[2] for it in answer["warnings"]] == [
-        "2027-01-06,2027-04-02",
-        "2026-12-24",
-    ]
+    new = "2026-12-24,2027-01-04..2027-01-05,2027-05-01"
+    assert holidays(box, new).reason.values == {"dates": "2027-01-06,2027-04-02"}
+    assert codes(holidays(box, new, **consent)) == ["holidays_past"]
     assert holidays(box, "none", current="2027-05-01").code == "not_current"
     assert holidays(box, "2026-12-25").reason.code == "holidays_all_past"
     assert holidays(box, "none")["what"] == "holidays: 2027-01-04..2027-01-05,2027-05-01 -> none"
@@ -151,11 +152,10 @@ def test_hours_name_those_that_they_replace_and_how_to_keep_both():
         set_hours(box, "open", "sun 10-12"),
         do(box, "set_admit", admit="all", days="sun", hours="10-12", zone=BERLIN),
     ):
-        assert f"{week} (Europe/Berlin)" in answer["what"]
-        assert answer["warnings"][0].endswith(f"--hours '{week}; sun 10:00-12:00'")
-    set_hours(box, "open", answer["warnings"][0].split("'")[1])
+        assert answer.hint.split("'")[1] == f"{week}; sun 10:00-12:00"
+    set_hours(box, "open", answer.hint.split("'")[1])
     assert (rows(box)[1].mode, len(rows(box)[1].timetable)) == ("open", 3)
-    assert "replaces all sun 10:00-12:00" in do(box, "set_admit", admit="all")["what"]
+    assert f"replaces all {week}" in do(box, "set_admit", admit="all")["what"]
     assert codes(set_hours(box, "open", "daily 7-19; fri 7-14")) == ["days_overlap"]
 
 

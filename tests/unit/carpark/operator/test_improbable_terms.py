@@ -1,4 +1,4 @@
-"""Hours such as 9-5, and an end in a distant century, cause one warning at every entrance."""
+"""Hours such as 9-5, and an end in a distant century, are refused at every entrance."""
 
 from datetime import UTC, datetime
 
@@ -6,16 +6,17 @@ import pytest
 
 from parkingd.carpark.routing.import_steps import PART_ROWS
 from parkingd.core.events.improbable_terms import (
-    improbable_ends,
-    improbable_hours,
     is_improbable_end,
+    unambiguous_hours,
 )
 from parkingd.core.time.zones import DAY_MS
+from parkingd.errors import UsageError
 from parkingd.protocol.api.facts import LocalBarriers
 from tests.sim.models.entrances import Entrances
 from tests.support.ruled_lots import lot_with
 
-HOURS, END = "hours_pass_midnight", "end_far_ahead"
+HOURS = "hours_pass_midnight"
+FAR = "2569-11-15T00:00:00Z"
 NINE_TO_FIVE = {"typed": "9-5", "read": "09:00-05:00", "meant": "09:00-17:00"}
 BOOKING = ("--only-group", "hotel", "--from", "1d")
 
@@ -28,10 +29,6 @@ def node():
 
 def new_year_ms(year):
     return int(datetime(year, 1, 1, tzinfo=UTC).timestamp()) * 1_000
-
-
-def values(answer, code):
-    return [it["values"] for it in answer.get("remarks", ()) if it["code"] == code]
 
 
 @pytest.mark.parametrize(
@@ -48,21 +45,13 @@ def values(answer, code):
     ],
 )
 def test_only_a_range_of_a_12_hour_clock_that_passes_midnight_is_improbable(text, meant):
-    assert [it.values["meant"] for it in improbable_hours([text])] == meant
-
-
-def test_each_range_is_named_once_and_at_most_five_are():
-    warnings = improbable_hours(["9-1", "9 - 1", *(f"9-{it}" for it in range(2, 8))])
-    assert [it.values["typed"] for it in warnings] == ["9-1", "9-2", "9-3", "9-4", "9-5"]
-    assert warnings[-1] == (
-        "the hours 9-5 are read as 09:00-05:00, until the next day;"
-        " for the same day, write 09:00-17:00"
-    )
-
-
-@pytest.mark.parametrize(("texts", "shown"), [("abcde", ""), ("abcdef", ", ...")])
-def test_at_most_five_ends_are_named(texts, shown):
-    assert [it.values for it in improbable_ends(texts)] == [{"ends": f"a, b, c, d, e{shown}"}]
+    try:
+        unambiguous_hours(text)
+    except ValueError as error:
+        found = [error.args[0].values["meant"]]
+    else:
+        found = []
+    assert found == meant
 
 
 def test_an_end_is_improbable_after_100_years_and_before_9999_in_any_zone():
@@ -85,50 +74,62 @@ def test_an_end_is_improbable_after_100_years_and_before_9999_in_any_zone():
         (("set", "admit", "known"), "mon-fri 22-6; sat {}"),
     ],
 )
-def test_a_command_warns_once_of_typed_hours_but_not_of_canonical_ones(node, words, hours):
-    assert values(node.ctl(*words, "--hours", hours.format("9-5")), HOURS) == [NINE_TO_FIVE]
-    assert values(node.ctl(*words, "--hours", hours.format("09:00-05:00")), HOURS) == []
+def test_a_command_refuses_typed_hours_and_names_both_meanings(node, words, hours):
+    before = node.http("settings")["items"], node.http("list")["items"]
+    status, _, error = node.run(*words, "--hours", hours.format("9-5"))
+    assert (status, "09:00-17:00 or 09:00-05:00" in error) == (2, True)
+    assert (node.http("settings")["items"], node.http("list")["items"]) == before
+    assert node.ctl(*words, "--hours", hours.format("09:00-05:00"))["created"]
 
 
-@pytest.mark.parametrize("flags", [(), BOOKING])
-def test_list_add_warns_of_a_far_end_in_the_zone_of_the_car_park(node, flags):
+@pytest.mark.parametrize(
+    ("verb", "args"),
+    [
+        ("list_add", {"plate": "AB1", "hours": "9-5"}),
+        ("list_rows", {"rows": [{"plate": "AB1", "hours": "9-5"}]}),
+        ("set_timetable", {"gate": 1, "mode": "open", "hours": "sat 9-5"}),
+    ],
+)
+def test_http_refuses_them_with_the_values_for_a_translation(node, verb, args):
+    with pytest.raises(UsageError) as refusal:
+        node.http(verb, **args)
+    reason = refusal.value.args[0]
+    assert (reason.code, NINE_TO_FIVE.items() <= reason.values.items()) == (HOURS, True)
+
+
+@pytest.mark.parametrize("flags", [(), BOOKING, ("--deny",)])
+def test_list_add_refuses_a_far_end_but_not_the_placeholder(node, flags):
     node.http("set_time_zone", time_zone="Asia/Bangkok")
     words = "list", "add", "ABC123", *flags, "--until"
-    assert values(node.ctl(*words, "2569-11-15T05:00Z"), END) == [{"ends": "2569-11-15 12:00"}]
-    assert values(node.ctl(*words, "9999-12-31"), END) == []
-
-
-def test_an_edit_does_not_warn_of_the_values_that_it_keeps(node):
-    node.ctl("list", "add", "ABC123", "--hours", "9-5", "--until", "2569-11-15")
-    assert node.ctl("list", "add", "ABC123", "--merge", "--reason", "key 12")["warnings"] == []
+    status, _, error = node.run(*words, "2569-11-15T05:00Z")
+    assert (status, "2569-11-15 12:00 is over 100 years" in error) == (2, True)
+    assert node.http("list")["items"] == []
+    assert node.ctl(*words, "9999-12-31")["created"]
 
 
 @pytest.mark.parametrize("count", [2, PART_ROWS + 1], ids=["at once", "in parts"])
-def test_rows_over_http_warn_once_and_are_stored_in_canonical_form(node, count):
+def test_a_row_with_a_far_end_fails_alone(node, count):
     node.box.observe(LocalBarriers(frozenset({1})))
-    terms = {"hours": "9-5", "until": "2569-11-15T00:00:00Z"}
-    answer = node.http("list_rows", rows=[{"plate": f"AB{it}", **terms} for it in range(count)])
-    assert values(answer, HOURS) == [NINE_TO_FIVE]
-    assert values(answer, END) == [{"ends": "2569-11-15 00:00 UTC"}]
-    assert [it["hours"] for it in node.http("list")["items"]] == ["09:00-05:00"] * count
+    rows = [{"plate": f"AB{it}", "hours": "22-6"} for it in range(count)]
+    answer = node.http("list_rows", rows=[{"plate": "FAR1", "until": FAR}, *rows])
+    assert [it["line"] for it in answer["failed"]] == [1]
+    assert [it["hours"] for it in node.http("list")["items"]] == ["22:00-06:00"] * count
 
 
-@pytest.mark.parametrize("mode", [(), ("--dry-run",)])
-def test_an_import_warns_once_of_its_flags(node, tmp_path, mode):
+@pytest.mark.parametrize("flag", [("--hours", "9-5"), ("--until", "2569-11-15")])
+def test_an_import_refuses_such_a_flag(node, tmp_path, flag):
     (file := tmp_path / "list.csv").write_text("plate,hours,until\nAB1,,\nAB2,,\n")
-    answer = node.ctl("list", "import", file, "--hours", "9-5", "--until", "2569-11-15", *mode)
-    assert values(answer, HOURS) == [NINE_TO_FIVE]
-    assert values(answer, END) == [{"ends": "2569-11-15"}]
+    status, _, error = node.run("list", "import", file, *flag)
+    assert (status, flag[1] in error, node.http("list")["items"]) == (2, True, [])
 
 
-def test_an_import_does_not_warn_of_placeholders_or_of_the_values_that_it_keeps(node, tmp_path):
-    node.ctl("list", "add", "AB1", "--hours", "9-5", "--until", "2569-11-15")
-    file = tmp_path / "list.csv"
-    for text, flags in (
-        ("plate,holder\nAB1,Example Ltd\n", ()),
-        ("plate,until\nAB2,never\nAB3,9999-01-01\nAB4,\n", ("--until", "9999-12-31")),
-    ):
-        file.write_text(text)
-        answer = node.ctl("list", "import", file, *flags)
-        assert answer["accepted"] > 0
-        assert values(answer, HOURS) + values(answer, END) == []
+def test_a_stored_far_end_survives_an_edit_an_import_and_an_export(node, tmp_path):
+    node.http("list_rows", rows=[{"plate": "AB1", "until": FAR, "change": "add"}])
+    assert node.http("list_add", plate="AB1", until=FAR, reason="key 12")["created"]
+    (file := tmp_path / "list.csv").write_text("plate,holder\nAB1,Example Ltd\n")
+    assert node.ctl("list", "import", file)["accepted"] == 1
+    file.write_text(node.run("list", "export")[1])
+    node.ctl("list", "remove", "AB1")
+    assert node.ctl("list", "import", file)["accepted"] == 1
+    (entry,) = node.http("list")["items"]
+    assert (entry["until"][:4], entry["holder"]) == ("2569", "Example Ltd")

@@ -158,7 +158,7 @@ def test_replace_removes_the_other_entries_of_its_kind(desk, before, command, af
 @table(CHANGE, """
     a, booking h 1..3, block, block source=file:/x, b region=D | remove |
     a ..9, a 9..20, b, block a | remove --group A | b, block a
-    .., a | remove --group '' | a
+    .., a | remove --no-group | a
     a, a region=D | remove --group a --region D | a
     a region=D, a region=F | remove --region D | a region=F
     a ..9, a 9..20, block ..5 | remove 9.. | block ..5, a ..9
@@ -210,7 +210,7 @@ def test_a_command_that_names_nothing_or_too_much_is_refused(desk, before, comma
 
 @table("before refused advice command after", """
     a ..9, b ..20 | add ..5 | its group | add ..5 --group b | b ..5, a ..9
-    .., b | remove -1.. | its group | remove -1.. --group '' | b
+    .., b | remove -1.. | its group | remove -1.. --no-group | b
     a -5.., a -3..9, b | remove -1.. | its exact start | remove -3.. | b, a -5..
     block ..5, block ..9 | add --merge --deny ..7 | --deny --replace | add --deny --replace ..7
         | block ..7
@@ -220,7 +220,7 @@ def test_a_command_that_names_nothing_or_too_much_is_refused(desk, before, comma
         | add --holder Ann ..9 | ..9 holder=Ann, block source=file:/x
     block ..9 | add --merge --reason x | a person's block | add --merge --deny --reason x
         | block ..9 reason=x
-    a 3..5, block 3..5, block 9.. | remove 3.. | with --from one | unblock 3.. | a 3..5, block 9..
+    a 3..5, block 3..5, block 9.. | remove 3.. | unblock --from | unblock 3.. | a 3..5, block 9..
     a 3..5, block 3..5, a 9.. | remove 3.. | add --group | remove 3.. --group a | block 3..5, a 9..
     a 9..20 | add --merge ..5 | an earlier start | add --merge -1..5 | a -1..5, a 9..20
 """)  # fmt: skip

@@ -490,7 +490,7 @@ def site_with(*cameras, direction="both", names="a"):
     for gate, (way, plates) in lanes.items():
         barrier = {"kind": "shelly", "host": "relay", "relay": gate, "input": "open-only"}
         tables[f"gates.{gate}"] = text_of({"direction": way, "plates": plates, "barrier": barrier})
-    site.box.submit(ApplyDevices(DeviceTables(tables)))
+    site.box.submit(ApplyDevices(DeviceTables(tables), remove=True))
     site.stage.pass_ms(3_000)
     for box in site.boxes:
         site.cameras[box.name].update(box.node.state.metadata.devices)

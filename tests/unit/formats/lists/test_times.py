@@ -4,7 +4,7 @@ from datetime import datetime
 
 import pytest
 
-from parkingd.formats.lists.moments import is_placeholder, next_clock_ms, wall_ms
+from parkingd.formats.lists.moments import NaiveTimes, is_placeholder, next_clock_ms, wall_ms
 from parkingd.formats.lists.time_column import TimeColumn
 
 
@@ -90,4 +90,4 @@ def test_the_short_year_70_is_the_zero_of_unix_time_and_any_other_is_in_this_cen
 
 def test_a_time_of_day_without_seconds_is_not_moved_to_the_next_day() -> None:
     after_ms = wall_ms("2026-08-01T08:00:30Z", None)
-    assert next_clock_ms("08:00", after_ms, is_utc=True) == (after_ms, False)
+    assert next_clock_ms("08:00", after_ms, NaiveTimes.UTC) == (after_ms, False)

@@ -128,7 +128,7 @@ function tableTitle(name) {
 /** @param {() => Promise<string>} makeFile Runs twice, as other tables may change meanwhile. */
 async function preview(makeFile) {
   const file = await makeFile();
-  const { items, ...answer } = await post("devices_apply", { file, dry_run: true });
+  const { items, removed = [], ...answer } = await post("devices_apply", { file, dry_run: true });
   const warnings = remarksIn(answer);
   if (items.length === 0) return showDone(t("device.unchanged"));
   openDialog({
@@ -151,7 +151,7 @@ async function preview(makeFile) {
     ],
     confirm: t("device.apply"),
     submit: async () => {
-      await post("devices_apply", { file: await makeFile() });
+      await post("devices_apply", { file: await makeFile(), remove: removed.length > 0 });
       showDone(t("device.applied"));
     },
   });

@@ -185,5 +185,7 @@ function storedRows(gate, mode) {
  * @param {Values} typed
  */
 async function save(verb, args, { reason }) {
-  showDone(t("settings.saved"), await change(verb, { ...args, reason: reason || null }));
+  // Each dialog shows the hours that it replaces.
+  const whole = { ...args, replace: true, reason: reason || null };
+  showDone(t("settings.saved"), await change(verb, whole));
 }

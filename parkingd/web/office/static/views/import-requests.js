@@ -21,7 +21,7 @@ export const SHOWN = [
   "dates_changed",
 ];
 /** The preview has given these warnings for the whole file, so those of a batch are dropped. */
-const OF_WHOLE_FILE = ["holder_has_others", "end_far_ahead"];
+const OF_WHOLE_FILE = ["holder_has_others"];
 
 /**
  * The remark that an import removes nothing, although it is to replace a group.

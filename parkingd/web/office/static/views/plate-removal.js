@@ -102,7 +102,8 @@ export function openRemoveExpiredDialog(expired) {
     submit: async ({ group }) => {
       let count = 0;
       for (;;) {
-        const { created = [] } = await change("list_remove_expired", { group, until });
+        const chosen = { group: group || null, until };
+        const { created = [] } = await change("list_remove_expired", chosen);
         if (created.length === 0) return showDone(t("plates.expired.removed", { count }));
         count += created.length;
       }
