@@ -1064,6 +1064,7 @@ class GateEvent:
     stays: int | None = None
     access: str | None = None
     group: str | None = None
+    holder: str | None = None
     limit: int | None = None
     direction: str | None = None
     inside: int | None = None
@@ -1172,6 +1173,7 @@ class PastEvent:
     stays: int | None = None
     access: str | None = None
     group: str | None = None
+    holder: str | None = None
     limit: int | None = None
     direction: str | None = None
     inside: int | None = None

@@ -91,8 +91,8 @@ class MachineMonitor:
             self._check_cameras(node, tokens)
             self._check_address(node, tokens, api)
             self._check_disk()
-            self._check_copies(node)
             self._check_backups(node)
+            self._check_copies(node)
             await asyncio.sleep(CHECK_S)
             with contextlib.suppress(ConfigError, OSError):  # Retried at the next check.
                 self._lock.refresh()

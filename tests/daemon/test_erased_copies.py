@@ -48,7 +48,7 @@ def test_every_copy_loses_the_plate_and_keeps_the_other_cars(cluster: Cluster) -
     damaged.unlink()
     gary.until_status(lambda it: code not in it["warning_codes"], "no warning")
     gary.stop()
-    for copy in (shutil.copy(it, cluster.root) for it in (copies[0], copies[-1])):
+    for copy in [shutil.copy(it, cluster.root) for it in (copies[0], copies[-1])]:
         shutil.rmtree(data)
         data.mkdir(0o700)
         shutil.copy(copy, data / "parkingd.db")

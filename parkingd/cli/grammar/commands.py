@@ -348,7 +348,7 @@ _CARS: Final = {
     ),
     "forget": CommandHelp(
         "PLATE",
-        "Erase a plate on every node, but not in backups.",
+        "Erase a plate on every node and in its backups.",
         ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
         car_arguments.add_plate,
         verb="forget_plate",

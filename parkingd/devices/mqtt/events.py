@@ -30,6 +30,8 @@ _BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", *AT_BARRIER)
 """The types of events that are identified by their request id, because several nodes may record one
 for the same reading."""
 
+_UNPUBLISHED: Final = ("seq", "holder")
+"""A site that publishes plates has not thereby chosen to publish names."""
 _WITHOUT_PLATES: Final = frozenset(
     {"type", "time", "member", "dot", "matched", "what", "access", "owner", "key", "code"}
     | {"direction"}
@@ -93,7 +95,7 @@ class PendingEvents:
 
     def _message(self, id_: str, event: Document) -> Document:
         shown = event if self._has_plates else without_plates(event)
-        return {"id": id_} | {key: value for key, value in shown.items() if key != "seq"}
+        return {"id": id_} | {key: value for key, value in shown.items() if key not in _UNPUBLISHED}
 
 
 def without_plates(event: Document) -> Document:

@@ -347,6 +347,8 @@ class PastEvent:
     stays: Omitted[int]
     access: Omitted[str]
     group: Omitted[str]
+    holder: Omitted[str]
+    """The holder that the car had then."""
     limit: Omitted[int]
     """In a denial: the limit that the car's ``group`` had reached."""
     direction: Omitted[str]

@@ -49,6 +49,8 @@ PERMIT: Final = "permit"
 `USED_BY`."""
 GROUP: Final = "group"
 """The detail key for the group of a car, as its entry has recorded it."""
+HOLDER: Final = "holder"
+"""The detail key for the holder that a car had then. It is erased with the plate."""
 CAUSE: Final = "cause"
 """The detail key for why a plate counts as unknown, such as ``expired``."""
 AFTER: Final = "after_ms"
@@ -172,7 +174,7 @@ def without_detail(line: Occurrence, name: str) -> Occurrence:
 def without_plate(line: Occurrence) -> Occurrence:
     """The line without its plate, and without anything else that may identify the car."""
     reason = None if line.type in FREE_TEXT_REASON_TYPES else line.reason
-    detail = tuple(it for it in line.detail if it[0] not in (TEXT, READ_AS, LIKE, PERMIT))
+    detail = tuple(it for it in line.detail if it[0] not in (TEXT, READ_AS, LIKE, PERMIT, HOLDER))
     return line._replace(plate=None, request=None, reason=reason, detail=detail)
 
 

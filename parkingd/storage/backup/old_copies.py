@@ -101,8 +101,9 @@ class OldCopies:
 
     def poll(self, now: Now, retention: Retention) -> None:
         """Begin the work that is due. Does not block."""
-        if self._known is not None and not self.is_busy and now.mono_ms >= self._next_ms:
-            self._next_ms = now.mono_ms + (DELAY_MS if self._failures else LOOK_MS)
+        is_due = now.mono_ms >= self._next_ms or bool(self._failures)
+        if self._known is not None and not self.is_busy and is_due:
+            self._next_ms = now.mono_ms + LOOK_MS
             self._thread = threading.Thread(
                 target=self._look, args=(now, self._known, retention), name="copies", daemon=True
             )

@@ -178,6 +178,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         flags,
         texts,
         st.text(max_size=GROUP_LENGTH_MAX),
+        texts,
     ),
     ev.Removal: every_field(
         ev.Removal,

@@ -295,6 +295,7 @@ LATER_BODIES: dict[str, ev.Body] = {
     ),
     "event/Exit/by": ev.Exit("AB12", 2, None, by="north"),
     "event/Exit/group": ev.Exit("AB12", 2, None, group="season"),
+    "event/Exit/holder": ev.Exit("AB12", 2, None, holder="Ann"),
     "event/Removal/by": ev.Removal("AB12", CAUSE, by="anna"),
     "event/Listing/by": ev.Listing("AB12", ev.ACCESS_ALLOWED, by="anna"),
     "event/Setting/secret": ev.Setting("pABCDEFGHIJKLM", 1, None, by="anna", secret="a hash"),

@@ -80,7 +80,7 @@ def test_a_misread_holder_is_let_in_under_his_ticket(lot: AttendedLot, desk: Des
     desk.sees("Also damaged readings", ".gate")
     check(desk, "misread")
     desk.click("Let in as QZNZ7197")
-    desk.sees("Current holder: Example Ltd", ".gate")
+    desk.sees("Holder: Example Ltd", ".gate")
     assert "QZNZ7197" in lot.daemons[0].plates()
     desk.press("/")
     desk.type("search", "example")

@@ -36,11 +36,14 @@ def lot(tmp_path_factory: pytest.TempPathFactory) -> Iterator[AttendedLot]:
         start = datetime(DAY.year, DAY.month, DAY.day, 4, tzinfo=ZoneInfo(ZONE))
         rows = (f"QA{n},1,{start},{start + timedelta(minutes=n)}\n" for n in range(1, CARS + 1))
         (root / "old.csv").write_text("plate,gate,entry time,exit time\n" + "".join(rows))
+        for plate, holder in (("QA600", "Example Ltd"), ("QA1", FORMULA)):
+            running.last.read("list", "add", plate, "--holder", holder)
         running.last.read("import", str(root / "old.csv"))
+        running.last.read("list", "remove", "QA600")
         headers = json_headers(running.last.read("token", "add", "night-desk", "operator")["token"])
         for verb, args in (
             ("list_add", {"plate": "QA600", "holder": "Example Ltd", "group": "season"}),
-            ("list_add", {"plate": "QA1", "holder": FORMULA}),
+            ("list_add", {"plate": "QA1", "holder": "The next holder"}),
             (
                 "list_add",
                 {"plate": "QXLM482", "holder": "Flat 12", "group": "tenants", "reason": "Bay 7"},

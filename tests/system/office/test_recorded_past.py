@@ -97,26 +97,25 @@ def test_a_denial_is_not_explained_by_a_later_stay(site: Site) -> None:
     ]
 
 
-def test_a_passage_keeps_its_group_when_the_list_changes(site: Site, tmp_path: Path) -> None:
+def test_a_passage_keeps_the_group_and_holder_that_it_had(site: Site, tmp_path: Path) -> None:
     node, desk = site.node, site.desk
-    node.read("list", "add", "MOVER1", "--group", "acme")
+    node.read("list", "add", "MOVER1", "--group", "acme", "--holder", "Flat 1")
     for plate in ("MOVER1", "VISIT22"):
         assert site.meets(plate) == "admitted"
-        node.read("list", "add", plate, "--group", "staff", "--holder", "Flat 3")
+        node.read("list", "add", plate, "--replace", "--group", "staff", "--holder", "Flat 3")
     cars = node.read("office")["gates"][0]["cars"]
     assert {it["plate"]: it.get("group") for it in cars} == {"MOVER1": "acme", "VISIT22": None}
     site.sign_in("attendant")
-    for plate, group in (("MOVER1", "Group: acme. "), ("VISIT22", "")):
-        assert steps(site, plate, "Admitted") == [
-            f"Admitted · Gate 1 {group}Current holder: Flat 3."
-        ]
+    for plate, ticket in (("MOVER1", " Group: acme. Holder: Flat 1."), ("VISIT22", "")):
+        assert steps(site, plate, "Admitted") == [f"Admitted · Gate 1{ticket}"]
 
     desk.do("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
     desk.go_to("passages")
-    desk.sees("Flat 3 · acme", "table")
+    desk.sees("Flat 1 · acme", "table")
     assert "staff" not in desk.text()
     check(desk, "recorded-group")
     desk.click("CSV")
     (file,) = until(lambda: list(tmp_path.glob("passages-*.csv")), "the file is saved")
     rows = csv.DictReader(until(lambda: file.read_text("utf-8")).splitlines())
-    assert {row["Plate"]: row["Group"] for row in rows} == {"MOVER1": "acme", "VISIT22": ""}
+    found = {row["Plate"]: (row["Group"], row["Holder"]) for row in rows}
+    assert found == {"MOVER1": ("acme", "Flat 1"), "VISIT22": ("", "")}

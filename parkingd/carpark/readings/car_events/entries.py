@@ -6,6 +6,7 @@ before the car's last exit thus does not revive the car, and an exit ends no lat
 
 from collections.abc import Sequence
 
+from parkingd.carpark.readings.car_events.holders import holder_at
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays
@@ -22,7 +23,8 @@ from parkingd.core.events.kinds import (
     Enter,
     Event,
     Exit,
-    with_group,
+    LaterFields,
+    with_ticket,
 )
 from parkingd.core.events.records import (
     Stay,
@@ -98,7 +100,7 @@ def mint_entry(
             [it for it in causes_for_missed_exit(replica.state, known) if it != request]
         )
     raw = text if text != plate else None
-    later = with_group((), _group_at(replica, plate, at, physical_ms))
+    later = _ticket_at(replica, plate, at, physical_ms)
     body = Enter(plate, gate, request, open_dots(known), raw, since_ms, flags, later)
     event = replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)
     if requests:
@@ -106,9 +108,12 @@ def mint_entry(
     return event
 
 
-def _group_at(replica: Replica, plate: str, at: HybridTime | None, physical_ms: int) -> str:
-    at_ms = physical_ms if at is None else hybrid.physical_ms(at)
-    return ticket_group(replica.state.plate_list, plate, at_ms)
+def _ticket_at(
+    replica: Replica, plate: str, at: HybridTime | None, physical_ms: int
+) -> LaterFields:
+    state, at_ms = replica.state, physical_ms if at is None else hybrid.physical_ms(at)
+    group = ticket_group(state.plate_list, plate, at_ms)
+    return with_ticket((), group, holder_at(state, plate, at_ms))
 
 
 class NewCars:
@@ -155,9 +160,8 @@ class NewCars:
     ) -> None:
         """Add an entry that `key_of` accepted. The arguments are those of `mint_entry`."""
         extra = self._usual_extra
-        group = _group_at(self._replica, plate, at, self._physical_ms) if self._has_list else ""
-        if group or text != plate or since_ms is not None:
-            later = with_group((), group) if group else ()
+        later = _ticket_at(self._replica, plate, at, self._physical_ms) if self._has_list else ()
+        if later or text != plate or since_ms is not None:
             extra = StayExtra(text if text != plate else None, since_ms, self._flags, later)
         self._entries[plate] = plate, gate, request, extra
         self._requests.add(request)
@@ -221,13 +225,14 @@ def mint_exit(
         twins = filter(is_ended, stays.visible(other))
         causes.update(dict.fromkeys(map(stay_cause, twins)))
     matched = min(len(inside), MATCHED_CONFLICT)
+    at_ms = physical_ms if at is None else hybrid.physical_ms(at)
     if inside:
         ended = max(inside, key=time_of)
         since_ms, group = stay_since_ms(ended), stay_group(ended)
     elif since_ms is not None:
         matched, group = MATCHED_EXACT, ticket_group(replica.state.plate_list, plate, since_ms)
     else:
-        group = _group_at(replica, plate, at, physical_ms)
+        group = ticket_group(replica.state.plate_list, plate, at_ms)
         # This exit may repeat one that has ended a stay, and `stand_ins` must still see that one.
         tombstones = [it for it in tombstones if it.matched == MATCHED_NONE]
     absent_ms = absences(replica.saved_values).values()
@@ -248,6 +253,7 @@ def mint_exit(
         since_ms,
         text if text != plate else None,
         group=group,
+        holder=holder_at(replica.state, plate, at_ms),
     )
     return (replica.mint(body, physical_ms) if at is None else replica.mint_at(body, at)), body
 

@@ -12,6 +12,7 @@ from hashlib import blake2b
 from typing import Final, NamedTuple
 
 from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
+from parkingd.carpark.readings.car_events.holders import holder_at
 from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.kinds import (
@@ -21,7 +22,7 @@ from parkingd.core.events.kinds import (
     Correction,
     Enter,
     Event,
-    with_group,
+    with_ticket,
 )
 from parkingd.core.events.records import (
     VERB_EXIT,
@@ -193,6 +194,7 @@ def mint_correction(
     physical = shared.event_time_ms(now)
     time, old, gate = stay.time, stay.plate, stay.gate
     group = ticket_group(shared.replica.state.plate_list, plate, stay_since_ms(stay))
+    holder = holder_at(shared.replica.state, plate, stay_since_ms(stay))
     body = Correction(
         old,
         open_dots(stays.stays_of(old)),
@@ -202,7 +204,7 @@ def mint_correction(
         request,
         stay_since_ms(stay),
         text if text != plate else None,
-        later=with_group(stay.extra.later, group),
+        later=with_ticket(stay.extra.later, group, holder),
     )
     # The new stay must outrank what another node has corrected to a third plate.
     if any(it.plate != old for it in stays.stays_of_cause(body.cause)):
@@ -259,6 +261,7 @@ def _restore(shared: NodeContext, plate: str, ended: _Ended | None, at: HybridTi
     if ended is not None:
         cause = derived_id(ended.request, "restored")
         flags = FLAG_IMPORTED | FLAG_REREAD
-        later = with_group((), ticket_group(shared.replica.state.plate_list, plate, ended.since_ms))
+        group = ticket_group(shared.replica.state.plate_list, plate, ended.since_ms)
+        later = with_ticket((), group, "")  # Its line is no passage.
         body = Enter(plate, ended.gate, cause, (), None, ended.since_ms, flags, later)
         shared.replica.mint_at(body, at)

@@ -24,6 +24,7 @@
  * @property {number} [gate]
  * @property {string} [reason]
  * @property {string} [cause]
+ * @property {string} [holder]
  * @property {string} [by]
  * @property {string} [author]
  * @property {string} [was]

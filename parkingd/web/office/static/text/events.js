@@ -79,14 +79,14 @@ function decision(event) {
         event.read_as && t("event.read_as", { plate: event.read_as }),
         event.missed_exit && t("event.missed_exit"),
         event.author && t("event.by", { name: event.author }),
-        currentHolder(event),
+        holderThen(event),
       ];
       return { icon: "enter", tone: "good", title, detail: joined(...detail), brief: title };
     }
     case "exited": {
       const stay = event.stay_s === undefined ? undefined : duration(event.stay_s);
       const stayed = lookUp("event.stayed", { stay });
-      const detail = joined(standInText(event), stayed, currentHolder(event));
+      const detail = joined(standInText(event), stayed, holderThen(event));
       const title = t("event.exited");
       return {
         icon: "exit",
@@ -188,8 +188,8 @@ function currentList({ listed, alike = [] }) {
 }
 
 /** @param {JournalEvent} event */
-function currentHolder({ listed }) {
-  return holderOf(listed) && t("event.holder", { holder: holderOf(listed) });
+function holderThen({ holder }) {
+  return holder && t("event.holder", { holder });
 }
 
 /**

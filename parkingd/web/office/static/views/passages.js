@@ -29,12 +29,11 @@ import {
 } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { banner, empty, heading, loaded, table } from "../widgets/panels.js";
-import { holders, plateWithHolder } from "./holders.js";
+import { plateWithHolder } from "./holders.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 /** @typedef {import("../api/documents.js").Coverage} Coverage */
 /** @typedef {import("../app/state.js").Values} Values */
-/** @typedef {import("./holders.js").EntryOf} EntryOf */
 
 /** @type {Record<string, Values>} What each kind asks of `past`. */
 const KINDS = {
@@ -59,7 +58,6 @@ export function passagesView(argument) {
     ...(until && { until }),
     ...(filter.gate && { gate: filter.gate }),
   };
-  const known = holders();
   const link = (/** @type {Values} */ changes) =>
     href("passages", String(new URLSearchParams({ ...filter, ...changes })));
   const periods = [
@@ -74,8 +72,7 @@ export function passagesView(argument) {
   const saver = {
     type: "button",
     "aria-busy": state.pending.has("passages"),
-    "aria-disabled": !known.value,
-    onclick: () => run("passages", async () => known.value && save(args, known.value)),
+    onclick: () => run("passages", () => save(args)),
   };
   const list =
     since && until && since >= until
@@ -84,7 +81,7 @@ export function passagesView(argument) {
           query("past", { ...args, ...(after && { after }) }, 30_000),
           ({ items, next, ...coverage }) => [
             coverageNote(coverage),
-            loaded(known, (entryOf) => passageTable(rowsOf(items, args), entryOf)),
+            passageTable(rowsOf(items, args)),
             (after || next) &&
               h(
                 "div.buttons",
@@ -190,11 +187,8 @@ function scheduledRow(event) {
   return { event, car: undefined, gate, what, detail: "", person: "" };
 }
 
-/**
- * @param {ReturnType<typeof rowsOf>} rows
- * @param {EntryOf} entryOf
- */
-function passageTable(rows, entryOf) {
+/** @param {ReturnType<typeof rowsOf>} rows */
+function passageTable(rows) {
   if (rows.length === 0) return empty("search", t("passages.none"), t("passages.none.hint"));
   return table(
     [
@@ -204,10 +198,7 @@ function passageTable(rows, entryOf) {
       },
       {
         title: t("passages.plate"),
-        cell: ({ event }) =>
-          passage(event)
-            ? plateWithHolder(event, { holder: entryOf(event)?.holder, group: event.group })
-            : "–",
+        cell: ({ event }) => (passage(event) ? plateWithHolder(event, event) : "–"),
       },
       {
         title: t("passages.what"),
@@ -230,9 +221,8 @@ function passageTable(rows, entryOf) {
 /**
  * Downloads all pages.
  * @param {Values} args
- * @param {EntryOf} entryOf
  */
-async function save(args, entryOf) {
+async function save(args) {
   let page = await get("past", { ...args, limit: "1000" });
   const events = page.items;
   const name = partialName(`passages-${localDate(args.since ?? nowMs())}`, page);
@@ -246,7 +236,7 @@ async function save(args, entryOf) {
       localTime(event.time),
       gate,
       plate,
-      entryOf(event)?.holder,
+      event.holder,
       event.group,
       what,
       detail,

@@ -123,7 +123,7 @@ export const GATES = {
   "event.denied": { en: "Not let in", de: "Abgewiesen" },
   "event.stayed": { en: "It stayed {stay}.", de: "Parkdauer: {stay}" },
   "event.stayed.brief": { en: "Left after {stay}", de: "Nach {stay}" },
-  "event.holder": { en: "Current holder: {holder}.", de: "Aktueller Inhaber: {holder}." },
+  "event.holder": { en: "Holder: {holder}.", de: "Inhaber: {holder}." },
   "event.current_list": { en: "Current list: {facts}", de: "Aktuelle Liste: {facts}" },
   "event.in_group": { en: "Group: {group}.", de: "Gruppe: {group}." },
   "event.missed_exit": { en: "Its last exit was not seen.", de: "Die letzte Ausfahrt fehlt." },

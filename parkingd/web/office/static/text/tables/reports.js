@@ -40,7 +40,7 @@ export const REPORTS = {
   "passages.kind.timed": { en: "Scheduled changes", de: "Planmäßige Wechsel" },
   "passages.show": { en: "Show", de: "Anzeigen" },
   "passages.time": { en: "Time and gate", de: "Zeit und Ort" },
-  "passages.plate": { en: "Plate, current holder", de: "Kennzeichen, aktueller Inhaber" },
+  "passages.plate": { en: "Plate, holder", de: "Kennzeichen, Inhaber" },
   "passages.what": { en: "Event", de: "Ereignis" },
   "passages.pulse": { en: "Opened once", de: "Einmal geöffnet" },
   "passages.let_in": { en: "Let in by hand", de: "Von Hand eingelassen" },
