@@ -14,7 +14,7 @@ from parkingd.core.cars.tickets import PERSON, Ticket
 from parkingd.core.events.kinds import REASON_ENTRY_REMOVED, REASON_UNBLOCKED
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.groups import is_same_group
-from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
+from parkingd.core.plates.normalization import UNREAD_WORDS, has_several_plates, normalise_plate
 from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import zone_name
 from parkingd.protocol.api.list_arguments import ADD, DROP, ListRow
@@ -23,6 +23,10 @@ from parkingd.protocol.context.node_context import NodeContext
 
 ENTRY_CHANGED: Final = Coded(
     "the entry has been changed or removed meanwhile; read the list again", "entry_changed"
+)
+SEVERAL_PLATES: Final = Coded(
+    "these are several plates: give one at a time, or write a single plate without signs",
+    "several_plates",
 )
 
 PERMIT_PLATES_USUAL_MAX: Final = 5
@@ -46,6 +50,8 @@ class RowImport:
             key = normalise_plate(row.plate)
             if key is None or key in UNREAD_WORDS:
                 self._failed.append(RowFailure(row.line, NOT_A_PLATE))
+            elif has_several_plates(row.plate):
+                self._failed.append(RowFailure(row.line, SEVERAL_PLATES))
             else:
                 self.rows[key].append(row)
         self.write = ListWrite(shared, now_ms, self.rows)

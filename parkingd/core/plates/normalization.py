@@ -60,6 +60,9 @@ _UNREAD: Final = frozenset("?*\N{REPLACEMENT CHARACTER}")
 UNKNOWN_CHARACTER: Final = "?"
 PARTIAL_LENGTH_MIN: Final = 4
 """A shorter text with an unknown character says too little, or is a camera's placeholder."""
+_BETWEEN_PLATES: Final = re.compile(r"[,;|&+]|\s(?:/|and|or|und|oder)\s")
+PART_LENGTH_MIN: Final = 4
+"""A shorter part beside a comma may be a region, or the facility code of a tag."""
 _PASSES_MAX: Final = 8
 """The maximum number of passes over a text. Normalisation repeats because upper-casing can undo a
 composition, and dropping a character can allow one. Two passes suffice for all known text."""
@@ -96,6 +99,12 @@ def normalise_plate(text: str) -> str | None:
     if not mark or letters is None:
         return letters
     return f"{letters}{REGION_MARK}{_letters(region) or ''}"[:PLATE_LENGTH_MAX].rstrip(REGION_MARK)
+
+
+def has_several_plates(text: str) -> bool:
+    """Whether a person has typed two plates, which `normalise_plate` would join into one key."""
+    parts = _BETWEEN_PLATES.split(text[:TYPED_LENGTH_MAX])
+    return sum(len(normalise_plate(it) or "") >= PART_LENGTH_MIN for it in parts) > 1
 
 
 def partial_key(text: str) -> str | None:

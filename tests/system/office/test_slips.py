@@ -81,3 +81,11 @@ def test_a_viewer_on_a_phone_sees_the_waiting_plate_and_no_action(site: Site) ->
     desk.fill(".search input", "QQ 17")
     desk.sees("QQ 17", ".results")
     assert "Let in or add" not in desk.text()
+
+
+def test_two_plates_in_one_field_are_refused(site: Site) -> None:
+    site.sign_in("attendant")
+    enter(site.desk, "Known plates", "Add a plate", plate="AB 123, CD 456")
+    site.desk.click("Save")
+    site.desk.sees("These are several plates", "dialog")
+    assert site.node.read("list")["items"] == []
