@@ -31,3 +31,18 @@ def test_a_redirection_of_plates_or_secrets_is_private_and_any_other_keeps_its_m
     public = ("lot", "status", "list add SEC222", "token remove desk", "devices")
     modes = {line: redirected(gary, line, file) for line in (*private, *public)}
     assert modes == dict.fromkeys(private, 0o600) | dict.fromkeys(public, 0o664)
+
+
+def test_an_export_into_a_file_is_private_and_whole_and_replaces_nothing(cluster: Cluster) -> None:
+    gary = cluster.start("gary")
+    (folder := cluster.root / "exports").mkdir()
+    gary.read("track", "MÜX111", 1)
+    file = folder / "cars.csv"
+    assert gary.ctl("export", file, "--format", "csv").status == 0
+    whole = gary.ctl("export", "--format", "csv").out
+    assert (file.read_text("utf-8"), file.stat().st_mode & 0o777) == (whole, 0o600)
+    gary.read("track", "LATER2", 1)
+    assert "File exists" in gary.ctl("export", file).error["reason"]
+    gary.end()
+    assert gary.ctl("export", folder / "next.csv").status == 3
+    assert (list(folder.iterdir()), file.read_text("utf-8")) == ([file], whole)

@@ -350,7 +350,11 @@ def _import(session: Session) -> int:
 def _export(session: Session) -> int:
     from parkingd.cli.commands.exporting import run_export
 
-    return run_export(session)
+    if session.args.file == "-":
+        return run_export(session)
+    from parkingd.cli.commands.into_file import run_into_file
+
+    return run_into_file(run_export, session, Path(session.args.file))
 
 
 def _top(session: Session) -> int:

@@ -341,9 +341,9 @@ _CARS: Final = {
         file_arguments.check_import,
     ),
     "export": CommandHelp(
-        "",
+        "[FILE]",
         "Export the cars inside, in a form that import reads.",
-        ("export > cars.csv", "export --format jsonl"),
+        ("export cars.csv", "export --format jsonl"),
         file_arguments.add_export,
     ),
     "forget": CommandHelp(

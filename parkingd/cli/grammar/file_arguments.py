@@ -79,6 +79,13 @@ def check_file_format(given: argparse.Namespace, known: Vocabulary) -> None:
 
 def add_export(parser: argparse.ArgumentParser) -> None:
     """The arguments of `export`."""
+    parser.add_argument(
+        "file",
+        metavar="FILE",
+        nargs="?",
+        default="-",
+        help="the new file to write; default: standard output",
+    )
     parser.add_argument("--log", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument(
         "--format",
