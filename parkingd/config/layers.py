@@ -3,18 +3,20 @@
 A variable that is set but empty counts as unset.
 """
 
+import difflib
 import os
 import re
 import stat
 from collections import defaultdict
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Final
 
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, OPTIONS, OTHER_VARIABLES, suggestion
 from parkingd.config.values import quoted
 from parkingd.errors import ConfigError, UsageError
 from parkingd.formats.toml_reader import read_toml
-from parkingd.peers.secrets.keys import others_bits
+from parkingd.peers.secrets.keys import is_mounted_secret, others_bits
 from parkingd.system.text_files import decoded
 
 FILE_BYTES_MAX: Final = 64 * 1024
@@ -28,6 +30,9 @@ _SMART_QUOTES: Final = frozenset("\u201c\u201d\u201e\u00ab\u00bb\u2018\u2019\u20
 _INVISIBLE_SPACES: Final = frozenset("\u00a0\u2007\u202f\u200b\ufeff")
 """Smart quotes and invisible spaces come with text copied from a web page or a document."""
 
+_PREFIX: Final = "PARKINGD_"
+_VARIABLES: Final = (*(option.environment for option in OPTIONS), *OTHER_VARIABLES)
+
 _SERVICE_LINK: Final = re.compile(r"PARKINGD_(SERVICE|PORT)_[A-Z0-9_]+")
 """Kubernetes injects these variables into every container if a Service is named parkingd. It also
 sets PARKINGD_PORT to a value such as tcp://10.0.0.1:7744."""
@@ -36,7 +41,6 @@ sets PARKINGD_PORT to a value such as tcp://10.0.0.1:7744."""
 def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[str]]:
     """The settings in the environment, and warnings about ignored variables."""
     by_variable = {option.environment: option.key for option in OPTIONS}
-    known = (*by_variable, *OTHER_VARIABLES)
     layer: dict[str, str] = {}
     warnings: list[str] = []
     for variable in sorted(environ):
@@ -46,13 +50,30 @@ def environment_layer(environ: Mapping[str, str]) -> tuple[dict[str, str], list[
         elif variable in by_variable:
             if text:
                 layer[by_variable[variable]] = text
-        elif (
-            variable.startswith("PARKINGD_")
-            and variable not in known
-            and not _SERVICE_LINK.fullmatch(variable)
-        ):
-            warnings.append(f"{variable} is not a parkingd variable{suggestion(variable, known)}")
+        elif _is_unknown(variable) and not _resembled(variable):
+            warnings.append(f"{variable} is not a parkingd variable")
     return layer, warnings
+
+
+def misspelt_variables(environ: Mapping[str, str]) -> list[str]:
+    """A line for each unknown variable that resembles a known one."""
+    return [
+        f"{variable} is not a parkingd variable{near}: correct or unset it"
+        for variable in sorted(filter(_is_unknown, environ))
+        if (near := _resembled(variable))
+    ]
+
+
+def _resembled(variable: str) -> str:
+    """The suggestion for a variable. The common prefix would make any two names similar."""
+    names = (it.removeprefix(_PREFIX) for it in _VARIABLES)
+    near = difflib.get_close_matches(variable.removeprefix(_PREFIX), list(names), 1, 0.8)
+    return f" (did you mean {_PREFIX}{near[0]}?)" if near else ""
+
+
+def _is_unknown(variable: str) -> bool:
+    is_ours = variable.startswith(_PREFIX) and not _SERVICE_LINK.fullmatch(variable)
+    return is_ours and variable not in _VARIABLES
 
 
 def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object], dict[str, str]]:
@@ -155,7 +176,7 @@ def cookie_warnings(path: str, home: str | None) -> list[str]:
     """A warning if other users can read the configuration file, which contains the cookie."""
     found = os.stat(full_path(path, home))
     mode = stat.S_IMODE(found.st_mode)
-    if not mode & others_bits(found):
+    if not mode & others_bits(found) or is_mounted_secret(Path(full_path(path, home))):
         return []
     return [f"others can read the cookie in {path} (mode {mode:04o}): chmod 600 {path}"]
 

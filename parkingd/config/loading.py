@@ -11,11 +11,18 @@ import ipaddress
 import re
 import socket
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
-from parkingd.config.layers import cookie_warnings, environment_layer, file_layer, full_path
+from parkingd.config.layers import (
+    cookie_warnings,
+    environment_layer,
+    file_layer,
+    full_path,
+    misspelt_variables,
+)
+from parkingd.config.mistakes import literal_values
 from parkingd.config.options import (
     BARRIERS,
     BY_KEY,
@@ -146,6 +153,8 @@ class Config:
     """Key of every setting -> ``default``, ``file PATH, line N``, a variable or a flag."""
     warnings: tuple[str, ...] = ()
     """One-line warnings about settings that are valid but questionable."""
+    mistakes: tuple[str, ...] = ()
+    """The settings that are probably wrong: see `config.mistakes`."""
 
     @property
     def thresholds(self) -> Thresholds:
@@ -190,14 +199,15 @@ def load_config(
     for depth, (layer, origins) in enumerate(layers):
         for key, raw in layer.items():
             values[key] = Value(key, raw, origins[key], depth, is_from_file=layer is from_file)
+    mistakes = [*misspelt_variables(environ), *literal_values(values.values())]
     if path is not None and "cookie" in from_file:
-        warnings += cookie_warnings(path, environ.get("HOME"))
+        mistakes += cookie_warnings(path, environ.get("HOME"))
     if "cookie" in flags:
         warnings.append("--cookie can be read by other users during the start; use --cookie-file")
     folder = None if path is None else Path(full_path(path, environ.get("HOME"))).absolute().parent
     config = _checked(Settings(values, environ, folder), host_name, tuple(warnings))
     control_socket_path(config.runtime_dir, config.cluster, config.name)
-    return config
+    return replace(config, mistakes=tuple(mistakes))
 
 
 def _checked(settings: Settings, host_name: str | None, warnings: tuple[str, ...]) -> Config:

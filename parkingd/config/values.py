@@ -167,8 +167,7 @@ class Settings:
                 raise self._values[key].invalid("needs HOME, which is not set", "give a full path")
             return self.home / text[2:]
         if text.startswith("$") and self._in_file(key) and not os.path.lexists(text):
-            self.path_warnings[key] = f"{key} = {quoted(text)}: variables are not expanded"
-            return Path(text).absolute()
+            return Path(text).absolute()  # See `mistakes.literal_values`.
         return self._located(key, text, is_created=is_created)
 
     def _located(self, key: str, text: str, *, is_created: bool) -> Path:

@@ -1,11 +1,13 @@
 """The checks of a configuration against this machine, for the start and for ``--check-config``.
 
-A check has one of three results:
+A check has one of four results:
 
 - An *error* (ConfigError is raised): the daemon cannot start.
 - A *fault* (ConfigError is returned): the daemon can start, but a part of it cannot work. The
   daemon logs a warning, so that its other lanes work. ``--check-config`` refuses.
-- A *warning*: the configuration can work, but is probably a mistake.
+- A *mistake*: the configuration can work, but hardly anybody means it. It is an error for a node
+  that would found a car park, and otherwise a fault.
+- A *warning*: the configuration can work, but deserves a second look.
 
 Invariant: nothing here changes a file or takes a TCP port, so the checks can run beside the daemon
 that uses the same configuration.
@@ -54,6 +56,8 @@ class Preflight:
     """None if neither the API nor etcd is used."""
     faults: tuple[ConfigError, ...]
     warnings: tuple[str, ...]
+    mistakes: tuple[str, ...]
+    """They stop only a founder: see `refuse_mistakes_of_founder`."""
 
 
 def check_machine(config: Config, files: CredentialFiles | None = None) -> Preflight:
@@ -75,7 +79,24 @@ def check_machine(config: Config, files: CredentialFiles | None = None) -> Prefl
         credentials,
         faults=(*network_faults(config), *_cameras_without_api(config), *_missing_programs(config)),
         warnings=(*warnings, *network_warnings(config), *camera_warnings(config, config.cameras)),
+        mistakes=(*config.mistakes, *_cookie_mistakes(config, cookie)),
     )
+
+
+def refuse_mistakes_of_founder(config: Config, mistakes: Sequence[str]) -> None:
+    """Raise ConfigError for the first mistake, if this node has no record and knows of no other
+    node. Any other node has gates to serve, and may have run with that mistake for years."""
+    has_record = config.data_dir is not None and (config.data_dir / DATABASE_FILE).exists()
+    if mistakes and not (has_record or config.has_seed_nodes or config.join):
+        raise ConfigError(mistakes[0])
+
+
+def _cookie_mistakes(config: Config, cookie: Cookie | None) -> tuple[str, ...]:
+    if cookie is None:
+        return ()
+    # A person may type a short cookie for a trial, but a file is meant to last.
+    is_from_file = config.cookie_file is not None or config.origins["cookie"].startswith("file ")
+    return (*cookie.warnings, *(weak_cookie_warnings(cookie) if is_from_file else ()))
 
 
 def cookie_sources(config: Config) -> CookieSources:
@@ -101,7 +122,7 @@ def check_config(config: Config) -> list[str]:
     warnings = [*config.warnings, *checked.warnings]
     if checked.cookie is not None:
         derive_keys(checked.cookie.text, config.cluster)
-        warnings += (*checked.cookie.warnings, *weak_cookie_warnings(checked.cookie))
+        warnings += weak_cookie_warnings(checked.cookie)
     lot = _stored_lot(config)
     gates = None if lot is None else lot.gates
     cameras = config.cameras if lot is None else _cameras_in(lot, config)
@@ -118,6 +139,7 @@ def check_config(config: Config) -> list[str]:
     faults += (*_barriers_without_gate(config, gates), *_unusable_backup_dir(config))
     if gates is None:
         warnings += unverified_gate_warnings(config)
+    faults += map(ConfigError, checked.mistakes)
     if faults:
         raise faults[0]
     return list(dict.fromkeys(warnings))

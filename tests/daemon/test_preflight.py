@@ -163,10 +163,7 @@ def test_a_daemon_warns_of_a_camera_at_a_missing_gate_until_the_gate_exists(home
             own = text.removesuffix(camera(7))
             with pytest.raises(ConfigError, match="no camera can post"):
                 check(home, own.replace("~/tokens", "~/readers"))
-            assert ctl.main(["--runtime-dir", run, "set", "gates", "6"]) == 0
-            until(lambda: is_warning("gates.7.plates: there is no gate 7"))
-            with pytest.raises(ConfigError, match=r"gates\.7\.plates: there is no gate 7"):
-                check(home, own)
+            assert ctl.main(["--runtime-dir", run, "set", "gates", "6"]) == 2
             with pytest.raises(ConfigError, match="--admission local"):
                 check(home, 'admission = "strong"\netcd = ["http://127.0.0.1:1"]')
         finally:

@@ -12,7 +12,7 @@ from typing import Final
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.client.control.client import Trouble, daemon_s, items_of
-from parkingd.client.operations.export import csv_header, csv_row, vehicle_row
+from parkingd.client.operations.export import csv_header, csv_row, unlisted_cars, vehicle_row
 from parkingd.formats.control.control_wire import Reply
 from parkingd.formats.documents.document_values import API, rfc3339
 
@@ -31,6 +31,9 @@ def run_export(session: Session) -> int:
     chosen = session.args.format or ("jsonl" if session.output in ("json", "jsonl") else "csv")
     is_log, is_csv = session.args.log, chosen == "csv"
     header = [csv_header(is_log=is_log)] if is_csv else []
+    unlisted = [] if is_log else unlisted_cars(session.call_batch)
+    if isinstance(unlisted, Trouble):
+        return session.fail(unlisted)
     id_ = client.send("log" if session.args.log else "vehicles", {}, daemon_s(session.timeout_s))
     count = 0
     while True:
@@ -48,6 +51,10 @@ def run_export(session: Session) -> int:
             return EXIT_DONE
         count += len(page.body.get("rows", ()))
         if page.last:
+            session.write(
+                csv_row(it, is_log=False) if is_csv else json.dumps(vehicle_row(it), sort_keys=True)
+                for it in unlisted
+            )
             if session.args.log and not count:
                 session.note(*_EMPTY_LOG)
             session.warn(page.body.get("warnings", ()))

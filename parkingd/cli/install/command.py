@@ -26,7 +26,7 @@ from parkingd.cli.install.machine import LOCK, require_systemd
 from parkingd.cli.install.program import announce
 from parkingd.cli.install.removal import Removal
 from parkingd.cli.install.sources import Flags, Request
-from parkingd.cli.text.confirmation import confirms, declines
+from parkingd.cli.text.confirmation import confirms
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.client import Error
@@ -97,7 +97,7 @@ def install_parser() -> FlagParser:
     parser.add_argument(
         "--yes",
         action="store_true",
-        help="Upgrade without asking whether programs still use plain HTTP.",
+        help="Do not ask before a downgrade, or about programs that use plain HTTP.",
     )
     parser.add_argument("--dry-run", action="store_true", help=_DRY_RUN)
     parser.add_argument("-h", "--help", action="store_true", help="Print this help and exit.")
@@ -151,8 +151,9 @@ def main(command: str, words: Sequence[str]) -> int:
         return _perform(lambda: Removal(purge=given.purge), is_dry_run=given.dry_run)
     request = _request(given)
     require_systemd()
-    if announce() and not given.dry_run and declines("That is an older version. Downgrade?"):
-        hint = "`sudo parkingd install FLAGS` changes settings and keeps the service's version"
+    is_downgrade = announce() and not given.dry_run
+    if is_downgrade and not (given.yes or confirms("That is an older version. Downgrade?")):
+        hint = "add --yes to downgrade; `sudo parkingd install FLAGS` keeps the service's version"
         raise UsageError("nothing was changed", hint)
     if (status := _install(request._replace(is_confirmed=given.yes))) != _UNCONFIRMED:
         return status

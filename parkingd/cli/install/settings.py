@@ -28,7 +28,12 @@ from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
 from parkingd.config.options import BARRIERS, BY_KEY, CAMERAS, DEFAULT, NO_BACKUPS, OPTIONS
 from parkingd.core.toml_text import toml_value
-from parkingd.daemon.preflight import check_machine, check_stored_admission, cookie_sources
+from parkingd.daemon.preflight import (
+    check_machine,
+    check_stored_admission,
+    cookie_sources,
+    refuse_mistakes_of_founder,
+)
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.errors import ConfigError, UsageError
 from parkingd.peers.discovery.local import FILE_BYTES_MAX, SUFFIX, AddressFile
@@ -38,6 +43,7 @@ from parkingd.peers.secrets.keys import (
     CookieSources,
     derive_keys,
     preview_cookie,
+    weak_cookie_warnings,
 )
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.protocol.wire.messages import Address
@@ -95,12 +101,14 @@ class Settings:
         replaced = source.daemon or next(iter(find_daemons([SYSTEM_DIR], None)), None)
         self.replaced = replaced
         """The running daemon that the service replaces."""
-        self._check_machine(held_ports(before, replaced.socket) if before and replaced else set())
+        at_start = replace(config, data_dir=restored or config.data_dir)
+        self._check_machine(
+            at_start, held_ports(before, replaced.socket) if before and replaced else set()
+        )
         self._copies = list(self._copy_named_files())
         self.backup_dir = self._backup_dir(request.uid)
         if self.invitation is not None:
             _check_inviter(self.invitation)
-        at_start = replace(config, data_dir=restored or config.data_dir)
         if is_first_start(at_start):
             keys = derive_keys(self._cookie, config.cluster)
             asyncio.run(refuse_outdated_members(at_start, keys))
@@ -224,7 +232,7 @@ class Settings:
                     "leave it out, and use `parkingd-ctl set`",
                 )
 
-    def _check_machine(self, freed_ports: set[int]) -> None:
+    def _check_machine(self, at_start: Config, freed_ports: set[int]) -> None:
         """Raise a LocalError unless the service can start on this machine. ``freed_ports``: the
         ports of the daemon that the service replaces."""
         config = replace(
@@ -239,7 +247,11 @@ class Settings:
         checked = check_machine(config)
         if checked.faults:
             raise checked.faults[0]
-        self.notes += checked.warnings
+        # Also a typed cookie becomes a file of the service.
+        weak = weak_cookie_warnings(checked.cookie) if checked.cookie else ()
+        mistakes = list(dict.fromkeys((*checked.mistakes, *weak)))
+        refuse_mistakes_of_founder(at_start, mistakes)
+        self.notes += (*mistakes, *checked.warnings)
         for relay in config.barriers:
             if "/" in relay.command[0] and is_hidden(relay.command[0]):
                 what = f"the service cannot read {relay.command[0]}, which opens gate {relay.gate}"

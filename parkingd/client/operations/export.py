@@ -1,6 +1,7 @@
 """The procedures that export the cars inside, the replication log or the known plates as CSV.
 
-Vehicles are written as ``plate,gate,time``, which ``import`` reads.
+Vehicles are written as ``plate,gate,time``, which ``import`` reads. The cars that only a count by
+hand has found follow as unreadable cars.
 """
 
 from collections.abc import Callable
@@ -10,6 +11,7 @@ from typing import Final
 
 from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
+from parkingd.core.plates.normalization import unreadable_key
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
@@ -25,7 +27,23 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document 
     def take(items: list[Document]) -> None:
         write("".join(csv_row(item, is_log=is_log) + "\n" for item in items))
 
-    return ask("log" if is_log else "vehicles", {}, take)
+    if is_log:
+        return ask("log", {}, take)
+    if isinstance(unlisted := unlisted_cars(ask), Trouble):
+        return unlisted
+    if not isinstance(answer := ask("vehicles", {}, take), Trouble) and unlisted:
+        take(unlisted)
+    return answer
+
+
+def unlisted_cars(ask: Ask) -> list[Document] | Trouble:
+    """A stay for each further car of the last count by hand. Each has the time of that count and a
+    key that follows from it, so a second export and import add no car."""
+    if isinstance(lot := ask("lot", {}), Trouble):
+        return lot
+    counted_at = lot["parts"]["counted_at"] or lot["at"]
+    seeds = (f"{counted_at} {it}".encode() for it in range(lot["parts"]["without_plate"]))
+    return [{"plate": unreadable_key(it), "gate": 1, "since": counted_at} for it in seeds]
 
 
 def export_list(

@@ -110,7 +110,7 @@ def load_cookie(
         mode = stat.S_IMODE(found.st_mode)
         warnings = (
             (f"others can read the cookie {file} (mode {mode:04o}): chmod 600 {file}",)
-            if mode & others_bits(found) and not is_credential(file)
+            if mode & others_bits(found) and not (is_credential(file) or is_mounted_secret(file))
             else ()
         )
         return Cookie(_checked(content, str(file)), str(file), warnings)
@@ -238,6 +238,12 @@ def is_credential(file: Path) -> bool:
     access by an ACL, and the mask of an ACL looks like a permission of the group."""
     folder = os.environ.get("CREDENTIALS_DIRECTORY", "")
     return folder != "" and Path(folder) in file.parents
+
+
+def is_mounted_secret(file: Path) -> bool:
+    """Whether a container's runtime has provided this file, so that its mode protects nothing and
+    cannot be changed here. Kubernetes links each key of a Secret through ``..data``."""
+    return (file.parent / "..data").is_symlink() or bool(os.statvfs(file).f_flag & os.ST_RDONLY)
 
 
 def others_bits(found: os.stat_result) -> int:

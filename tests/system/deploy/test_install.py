@@ -534,6 +534,7 @@ def test_commands_and_hints_mean_the_service(site: Site) -> None:
     assert "nothing was started" in declined("parkingd --name gary")
     one.type(f"""sed -i '/^__version__/s/".*"/"0.3.9"/' {PACKAGE}/__init__.py""")
     assert "Downgrade?" in declined("parkingd install")
+    assert "add --yes to downgrade" in one.refused("parkingd install")
 
     one.type("sudo systemctl stop parkingd")
     assert "is valid" in one.type(

@@ -299,13 +299,13 @@ def test_a_file_in_a_legacy_code_page_is_rejected_with_the_line_number(tmp_path:
     assert "line 2 is not UTF-8 text" in config_error(config_file=str(path))
 
 
-def test_a_cookie_in_a_world_readable_file_causes_a_warning(toml):
+def test_a_cookie_in_a_world_readable_file_is_a_mistake(toml):
     path = Path(toml("cookie = 'hunter2'"))
     path.chmod(0o644)
-    (warning,) = load(config_file=str(path)).warnings
-    assert warning.endswith(f"chmod 600 {path}")
+    (mistake,) = load(config_file=str(path)).mistakes
+    assert mistake.endswith(f"chmod 600 {path}")
     path.chmod(0o600)
-    assert load(config_file=str(path)).warnings == ()
+    assert load(config_file=str(path)).mistakes == ()
 
 
 @pytest.mark.parametrize(
@@ -430,10 +430,31 @@ def test_dns_without_srv_is_a_warning():
     assert "--srv" in warning
 
 
-def test_an_unknown_variable_is_a_warning_with_a_suggestion():
-    (warning,) = load({}, {"PARKINGD_SPACE": "3"}).warnings
-    assert "PARKINGD_SPACE " in warning
-    assert "did you mean PARKINGD_SPACES?" in warning
+def test_only_an_unknown_variable_that_resembles_a_known_one_is_a_mistake():
+    config = load({}, {"PARKINGD_SPACE": "3", "PARKINGD_IMAGE": "x"})
+    ((mistake,), (warning,)) = config.mistakes, config.warnings
+    assert "PARKINGD_SPACE is not a parkingd variable (did you mean PARKINGD_SPACES?)" in mistake
+    assert warning == "PARKINGD_IMAGE is not a parkingd variable"
+
+
+@pytest.mark.parametrize(
+    ("variable", "text", "remedy"),
+    [
+        ("DATA_DIR", '"/srv/pd"', "remove them"),
+        ("COOKIE", "'hunter2'", "remove them"),
+        ("COOKIE", "$(hunter2)", "give its value"),
+        ("DATA_DIR", "/srv/${SITE}/pd", "give its value"),
+        ("DATA_DIR", "$HOME/pd", "give its value"),
+        ("BACKUP_DIR", "Off", "write none for no backups"),
+        ("COOKIE", "$2y$hunter2'", None),
+        ("DATA_DIR", "off", None),
+        ("BACKUP_DIR", "./off", None),
+    ],
+)
+def test_a_value_that_would_be_taken_literally_is_a_mistake(variable, text, remedy):
+    mistakes = load({}, {f"PARKINGD_{variable}": text}).mistakes
+    assert [it.rpartition(": ")[2] for it in mistakes] == ([remedy] if remedy else [])
+    assert "hunter2" not in str(mistakes)
 
 
 def test_variables_of_the_control_command_are_known():
