@@ -889,7 +889,7 @@ def test_what_is_exported_can_be_imported(
     assert run.status == 0
     (tmp_path / "cars").write_text(run.out)
     assert ctl("import", str(tmp_path / "cars"), "--json").json["accepted"] == 2_500
-    (first, *_) = server.node.seen[-1].rows  # type: ignore[union-attr]
+    (first, *_) = next(it.rows for it in server.node.seen if hasattr(it, "rows"))
     plate, since, gate, *_ = server.node.rows[0]
     assert (first.plate, first.gate, first.since_ms) == (plate, gate, since)
 

@@ -135,6 +135,21 @@ def test_the_number_of_gates_cannot_drop_below_the_gate_of_a_device(file: str) -
     assert a.ask(SetGates(3, None), Change).created
 
 
+def test_a_device_that_has_lost_its_gate_in_a_partition_blocks_no_change() -> None:
+    stage = Stage()
+    a, b = stage.found("a", "b")
+    b.stop()
+    apply(a, 'gates.4 = { direction = "in", plates.format = "axis" }')
+    a.stop()
+    b.start()
+    stage.pass_ms(10_000)
+    b.ask(SetGates(3, None), Change)
+    a.start(knows=["b"])
+    stage.pass_ms(10_000)
+    assert a.node._shared.replica.state.metadata.devices.used_gates() == [4, 4]
+    assert b.ask(SetGates(2, None), Change).created  # The device has lost its gate already.
+
+
 def test_a_password_is_never_shown_and_is_kept_only_for_its_login() -> None:
     (a,) = Stage().found("a")
     shown = repr(apply(a, lane(password=SECRET))) + export(a) + repr(a.lines())

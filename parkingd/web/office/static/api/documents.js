@@ -206,7 +206,8 @@
  * @property {ListPreview} list_preview
  * @property {ImportResult} list_rows
  * @property {List<{node: string, state: string} & Reason>} device_check
- * @property {List<{device: string, change: string, what: string}> & Change} devices_apply
+ * @property {List<{device: string, change: string, what: string}> & Change
+ *   & {removed?: string[]}} devices_apply
  * @property {Change} list_move
  * @property {Change} forget_plate
  * @property {Change} notify_add
