@@ -260,7 +260,7 @@ def test_an_event_stream_resumes_after_a_disconnection(gary: Daemon) -> None:
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": seen}))[1] == "FLOW2"
     assert next_plate(follow("?types=entered", **{"Last-Event-ID": now}))[1] == "FLOW1"
     journal = now.partition("-")[0]
-    for number, other in enumerate((f"{'0' * 16}-1", f"{journal}-99999"), 3):
+    for number, other in enumerate((f"{'0' * 16}-1", f"{journal}-{2**47}"), 3):
         stream = follow("?types=entered", **{"Last-Event-ID": other})
         last_id, reset = next(stream)
         assert reset is not None
