@@ -127,7 +127,7 @@ def explain(error: Exception) -> str:
     if not isinstance(error, HTTPError):
         return str(error)
     text = ""
-    with suppress(OSError, HTTPException, ValueError, KeyError, TypeError):
+    with error, suppress(OSError, HTTPException, ValueError, KeyError, TypeError):
         text = error.read().decode()
         text = "{reason}; {hint}".format_map(json.loads(text))
     return text.strip() or str(error)
