@@ -107,6 +107,8 @@ class Counts(NamedTuple):
     """The start of the next page of counts; None on the last page."""
     gates: list[list[int]]
     lot: list[list[int]]
+    expired_ms: int = 0
+    """The counts of cars before this time have expired."""
 
 
 class Quarters:

@@ -53,7 +53,7 @@ def progress(connection: sqlite3.Connection) -> Progress:
 
 
 def first_quarter(connection: sqlite3.Connection) -> int:
-    """The quarter-hour before which totals have expired; 0 if none has."""
+    """The quarter-hour after the last car whose counts have expired; 0 if none have."""
     sql = "SELECT ifnull(max(first_quarter), 0) FROM group_progress"
     return int(connection.execute(sql).fetchone()[0])
 
@@ -76,8 +76,10 @@ def pages(connection: sqlite3.Connection, first: int) -> Iterator[list[Row]]:
 def expire(connection: sqlite3.Connection, first: int) -> None:
     """Delete the totals from before this quarter-hour."""
     expired = "FROM group_total WHERE quarter < ?1"
-    has_cars = f"EXISTS (SELECT 1 {expired} AND passages)"
-    connection.execute(f"UPDATE group_progress SET first_quarter = ?1 WHERE {has_cars}", (first,))
+    (last,) = connection.execute(f"SELECT max(quarter) {expired} AND passages", (first,)).fetchone()
+    if last is not None:
+        sql = "UPDATE group_progress SET first_quarter = max(first_quarter, ?)"
+        connection.execute(sql, (last + 1,))
     connection.execute(f"DELETE {expired}", (first,))
 
 

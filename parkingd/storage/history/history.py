@@ -235,7 +235,8 @@ class History:
 
     def _counts(self, since_ms: int) -> Steps[Counts]:
         yield from self._counter.catch_up()
-        return self._quarters.read(since_ms)
+        expired_ms = group_table.first_quarter(self.connection) * QUARTER_MS
+        return self._quarters.read(since_ms)._replace(expired_ms=expired_ms)
 
     def answer(self, query: PastQuery) -> Steps[PastAnswer]:
         """The answer to this query. It includes all journal lines that were stored before, but two

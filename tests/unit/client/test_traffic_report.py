@@ -15,3 +15,14 @@ def test_only_a_timeout_of_the_counts_says_that_the_node_may_still_count(silent:
     assert isinstance(found, Trouble)
     assert found.code == CODE_TIMED_OUT
     assert ("still be counting" in found.reason) == (silent == "counts")
+
+
+def test_a_period_whose_counts_have_expired_is_refused() -> None:
+    counts = {"known_ms": 0, "next_ms": None, "gates": [], "lot": [], "expired_ms": 900_000}
+    answers = {"lot": {"node": "a", "inside": 0}, "counts": counts}
+    refused, whole = (
+        report(lambda verb, _: answers[verb], "day", since_ms, 1_800_000, each_gate=False)
+        for since_ms in (899_999, 900_000)
+    )
+    assert isinstance(refused, Trouble)
+    assert (refused.code, isinstance(whole, Trouble)) == ("not_kept", False)

@@ -137,7 +137,8 @@ def test_the_totals_expire_with_the_counts() -> None:
     assert (found.groups[0].entries, found.missing_ms) == (1, 0)
     history.apply(Persist(2, journal_before=START + KEPT_LONGER_MS + DAY_MS))
     found = report(history, 0, START + DAY_MS)
-    assert (found.groups, found.missing_ms) == ([], START + DAY_MS)
+    assert (found.groups, found.missing_ms) == ([], START + HOUR_MS + QUARTER_MS)
+    assert history.run_counts(0).expired_ms == found.missing_ms
 
 
 @pytest.mark.parametrize("loses_progress", [False, True])
