@@ -15,7 +15,7 @@ from tests.support.polling import until
 
 Trio = tuple[Daemon, ...]
 
-BAD_PLATES = ["", "   ", "...", "ABCDEFGHIJ1234567", "AB?12", "x" * 4_000]
+BAD_PLATES = ["...", "ABCDEFGHIJ1234567", "AB?12", "x" * 4_000]
 
 
 def test_an_exit_that_matched_no_car_is_listed_and_settled_everywhere(

@@ -38,6 +38,10 @@ SCHEMAS: Final = (
     *("/schemas/ListTable", "/schemas/ListTableColumn", "/schemas/ListTableValue"),
     *("/properties/table", "/properties/offered", "/properties/car_columns"),
     *("/ListAnswer/properties/example", "/answers/items/properties/example"),
+    # A plate and the group of `list_remove_expired` cannot be empty.
+    "/properties/plate/minLength",
+    "/list_remove_expired/post/requestBody/content/application/json/schema/properties/group/anyOf"
+    "/minLength",
     # The meaning of an unknown column is null.
     *("/ListColumn/properties/meaning/type", "/header/items/properties/meaning/type"),
 )

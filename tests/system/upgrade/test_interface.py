@@ -153,7 +153,7 @@ def missing(old, new, documents, where=""):
                 yield from missing(value, new.get(key), documents, f"{where}/{key}")
     elif isinstance(old, list) and isinstance(new, list):
         for item in old:
-            is_lost = all(any(missing(item, other, documents)) for other in new)
+            is_lost = all(any(missing(item, other, documents, where)) for other in new)
             if is_lost and item not in (*breaks.VALUES, *breaks.FIELDS):
                 yield f"{where}: {item}"
     elif old != new:

@@ -14,7 +14,6 @@ from typing import Final
 from parkingd.core.lot.access import Access
 from parkingd.core.lot.devices import Devices
 from parkingd.core.lot.metadata import LotMetadata, founder_of
-from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
@@ -47,7 +46,7 @@ class OtherCarParks:
         if shared.is_strong:  # Two lots of this mode never merge.
             return None
         of_members = [it.equipped_lot for it in shared.members.alive() if it.equipped_lot]
-        awaited = [lot for lot in of_members if not _has_founder(state.context, lot)]
+        awaited = [lot for lot in of_members if not state.context.upto(founder_of(lot))]
         founding = state.metadata.founding()
         own = [founding.lot] if founding is not None and _is_equipped(state.metadata) else []
         return next(iter([*awaited, *own, *of_members]), None)
@@ -56,15 +55,17 @@ class OtherCarParks:
         """Accept the car park of the node at this address, because an operator has run `join`."""
         self._permitted_until_ms[address] = now.mono_ms + PERMISSION_MS
 
-    def is_other(self, hello: Hello) -> bool:
-        """Whether the sender has another equipped lot, which has never merged with this one."""
+    def is_other(self, sender: Sender, hello: Hello) -> bool:
+        """Whether the sender has another equipped lot, and no merge of the two has begun. A merge
+        that was interrupted has left events of one side at the other, and must be finished."""
         own, theirs = self.equipped_lot(), hello.equipped_lot
         if own is None or theirs is None or own == theirs:
             return False
-        own_context = self._shared.replica.state.context
-        return not (
-            _has_founder(own_context, theirs) or _has_founder(from_wire(hello.context), own)
-        )
+        replica = self._shared.replica
+        here, there = replica.state.context, from_wire(hello.context)
+        is_known_here = any(map(here.highest, (sender.replica, founder_of(theirs))))
+        is_known_there = any(map(there.highest, (replica.id, founder_of(own))))
+        return not (is_known_here or is_known_there)
 
     def is_permitted(self, address: Address, now: Now) -> bool:
         """Whether an operator has just run `join` with this address."""
@@ -96,7 +97,3 @@ class OtherCarParks:
 
 def _is_equipped(metadata: LotMetadata) -> bool:
     return metadata.devices != Devices() or bool(Access(metadata.access).grants)
-
-
-def _has_founder(context: CausalContext, lot: bytes) -> bool:
-    return context.upto(founder_of(lot)) > 0

@@ -223,7 +223,7 @@ class Peering:
         if hello.level < LEVEL_MIN:
             self.outdated.refuse(sender, hello, address, now)
             return
-        is_other_car_park = self.other_car_parks.is_other(hello)
+        is_other_car_park = self.other_car_parks.is_other(sender, hello)
         if is_other_car_park and not self.other_car_parks.is_permitted(address, now):
             self._refuse_other_car_park(sender, hello, address, now)
             return

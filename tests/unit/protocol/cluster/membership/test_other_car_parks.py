@@ -12,6 +12,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.cluster.membership.other_car_parks import PERMISSION_MS
 from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
+from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.support.scripted import Stage
 from tests.support.watching import serves, warns
 
@@ -95,6 +96,23 @@ def test_join_on_one_node_merges_all_members_also_one_that_was_down(is_at_older)
     stage.pass_ms(12_000)
     for box in (a, b, c, d):
         assert (cars(box), len(members(box)), is_apart(box)) == ({"CAR1", "CAR2"}, 3, False)
+
+
+def test_a_merge_that_was_interrupted_is_finished_although_both_are_equipped_by_then():
+    stage = Stage()
+    a, b = founded(stage, "a", 1, "token"), founded(stage, "b", 2)
+    stage.holds = (Pull, PullReply)
+    b.observe(Candidate(a.address, "static", "a"))
+    stage.pass_ms(1_000)
+    a.submit(parse_command("track", {"plate": "GOSSIP3", "gate": 1}))
+    b.submit(EQUIPMENT["token"]("b"))
+    stage.pass_ms(1_000)
+    assert "CAR1" not in cars(b)
+    a.start()
+    b.start()
+    stage.release()
+    meet(b, a)
+    assert cars(a) == cars(b) == {"CAR1", "CAR2", "GOSSIP3"}
 
 
 def test_a_join_permits_no_merge_with_a_machine_that_gets_the_address_later():
