@@ -74,8 +74,10 @@ class Founding:
         if theirs is None or own == theirs or not hello.founded:
             return
         if shared.is_strong and own is not None:
+            assert sender.link is not None
+            address = Address(hello.host or sender.link.host, hello.port)
             shared.warn(
-                WarningKind.LOT_MISMATCH.of(name=sender.name),
+                WarningKind.LOT_MISMATCH.of(name=sender.name, address=str(address)),
                 lambda _: all(m.lot in (None, shared.lot) for m in shared.members.alive()),
             )
             return

@@ -89,10 +89,10 @@ class OtherCarParks:
             if now.mono_ms - at_ms < EXPIRY_MS and replica not in members
         }
         warnings = tuple(
-            WarningKind.OTHER_CAR_PARK.of(name=name, address=str(address))
+            WarningKind.LOT_MISMATCH.of(name=name, address=str(address))
             for name, address, _ in self._heard.values()
         )
-        self._shared.replace_warnings((WarningKind.OTHER_CAR_PARK,), warnings)
+        self._shared.replace_warnings((WarningKind.LOT_MISMATCH,), warnings)
 
 
 def _is_equipped(metadata: LotMetadata) -> bool:

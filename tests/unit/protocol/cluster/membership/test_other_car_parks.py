@@ -54,7 +54,7 @@ def members(box):
 
 
 def is_apart(box):
-    return warns(box, WarningKind.OTHER_CAR_PARK)
+    return warns(box, WarningKind.LOT_MISMATCH)
 
 
 @pytest.mark.parametrize("equipment", EQUIPMENT)
@@ -64,7 +64,7 @@ def test_equipped_car_parks_stay_apart_and_both_say_so_until_one_stops(equipment
     gates = serves(a)
     meet(a, b)
     assert (cars(a), cars(b), members(a), members(b)) == ({"CAR1"}, {"CAR2"}, set(), set())
-    assert warns(a, WarningKind.OTHER_CAR_PARK, name="b")
+    assert warns(a, WarningKind.LOT_MISMATCH, name="b")
     assert is_apart(b)
     assert serves(a) == serves(b) == gates
     b.stop()

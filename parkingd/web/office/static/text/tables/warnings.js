@@ -306,10 +306,6 @@ export const WARNINGS = {
     en: "Two records were merged. Check the setting {key}.",
     de: "Zwei Datenbestände wurden zusammengeführt. Prüfen Sie die Einstellung {key}.",
   },
-  "warning.other_car_park": {
-    en: "The machine {name} has the data of another car park, and is not used here.",
-    de: "Der Rechner {name} hat die Daten eines anderen Parkplatzes und wird hier nicht verwendet.",
-  },
   "warning.access_unconfirmed": {
     en: "This record comes from a backup. Its accounts are not confirmed yet.",
     de: "Dieser Datenbestand stammt aus einer Sicherung. Die Konten sind noch nicht bestätigt.",
