@@ -34,9 +34,7 @@ def run_report(session: Session) -> int:
     if isinstance(found, Trouble):
         return session.fail(found)
     if since_ms is not None and rfc3339(since_ms) < (found["known_since"] or ""):
-        known = datetime.fromisoformat(found["known_since"]).astimezone()
-        text = f"this node has no data before {known.isoformat(' ', 'minutes')}"
-        session.note("known_since", text, "a node that has just joined may get more")
+        _note_beginning(session, found["known_since"])
     if args.format != "csv":
         return session.emit(found)
     rows = found["items"]
@@ -52,6 +50,8 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
     found = session.call("group_report", {key: it for key, it in period.items() if it is not None})
     if isinstance(found, Trouble):
         return session.fail(found)
+    if known := found["known_since"]:
+        _note_beginning(session, known)
     if upgraded := found["groups_since"]:
         text = f"cars that came before {local_time(upgraded)} may lack their group"
         session.note("groups_since", text, "a node did not record groups before its upgrade")
@@ -60,6 +60,12 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
     session.write([csv_line(GROUP_COLUMNS)])
     session.write(csv_line(_cell(row[it]) for it in GROUP_COLUMNS) for row in found["items"])
     return EXIT_DONE
+
+
+def _note_beginning(session: Session, known_since: str) -> None:
+    known = datetime.fromisoformat(known_since).astimezone()
+    text = f"this node has no data before {known.isoformat(' ', 'minutes')}"
+    session.note("known_since", text, "a node that has just joined may get more")
 
 
 def _cell(value: object) -> str:
