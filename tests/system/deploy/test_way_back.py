@@ -75,7 +75,8 @@ def test_a_failed_upgrade_goes_back_unless_the_database_has_a_new_format(machine
     machine.parkingd("install", "2.0.0")
     assert versions(machine) == ["1.0.0", "2.0.0*"]
     machine.shell(f"grep -q LATER2 {DATA}/before-upgrade.db")
-    machine.parkingd("install", "1.0.0")
+    machine.parkingd("install", "1.0.0", status=2)  # Nobody has confirmed the downgrade.
+    machine.parkingd("install --yes", "1.0.0")
     assert (versions(machine), machine.plates()) == (["1.0.0*", "2.0.0"], {"KEPT1", "LATER2"})
 
     machine.shell("systemctl stop parkingd.service")
