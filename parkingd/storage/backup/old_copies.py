@@ -92,8 +92,10 @@ class OldCopies:
     @property
     def warnings(self) -> tuple[NodeWarning, ...]:
         """A warning for each copy that still has a plate, because it could not be changed."""
-        kind, failures = WarningKind.BACKUP_NOT_ERASED, sorted(dict(self._failures).items())
-        return tuple(kind.of(path=str(path), reason=reason) for path, (reason, _) in failures)
+        return tuple(
+            WarningKind.BACKUP_NOT_ERASED.of(path=str(path), reason=reason)
+            for path, (reason, _) in sorted(dict(self._failures).items())
+        )
 
     def on_erasure(self, now: Now, known: KnownErasures) -> None:
         """Note the erasures that the node knows, at its start and after each change."""

@@ -80,7 +80,7 @@ class TimedEntrance(Entrance):
     def give_hours(self):
         mode, hours = self.rng.choice(("open", "closed")), Rows.drawn(self.rng, self.zone)
         self.rules.hours[mode] = hours
-        self.order("set_timetable", gate=1, mode=mode, **hours.words)
+        self.order("set_timetable", gate=1, mode=mode, replace=True, **hours.words)
 
     def remove_hours(self):
         mode = self.rng.choice(("open", "closed"))
@@ -91,14 +91,15 @@ class TimedEntrance(Entrance):
         rules = self.rules
         rules.admit = self.rng.choice(("all", "known"))
         rules.admit_hours = hours = self.rng.choice((None, *[Rows.drawn(self.rng, self.zone)] * 2))
-        self.order("set_admit", admit=rules.admit, **(hours.words if hours else {}))
+        self.order("set_admit", admit=rules.admit, replace=True, **(hours.words if hours else {}))
 
     def give_holidays(self):
         self.order("set_time_zone", time_zone=self.zone)
         today = self.rules.date(self.now_ms)
         ahead = self.rng.choice(((), (0,), (1,), (0, 1, 3), range(1, 20)))
         self.rules.holidays = days = frozenset(today + timedelta(days=it) for it in ahead)
-        self.order("set_holidays", holidays=",".join(map(str, sorted(days))) or "none")
+        text = ",".join(map(str, sorted(days))) or "none"
+        self.order("set_holidays", holidays=text, replace=True)
 
     def wait(self):
         if self.waiting:

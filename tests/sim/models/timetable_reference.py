@@ -30,7 +30,7 @@ class Hours:
     @property
     def words(self):
         ends = (self.first, (self.first + self.length) % 48)
-        hours = "-".join(f"{it // 2}:{it % 2 * 30:02}" for it in ends)
+        hours = "-".join(f"{it // 2:02}:{it % 2 * 30:02}" for it in ends)
         return {"days": ",".join(DAYS[it] for it in self.days), "hours": hours, "zone": self.zone}
 
     def contain(self, at_ms):

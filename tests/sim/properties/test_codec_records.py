@@ -74,7 +74,7 @@ def test_fields_that_a_newer_node_appended_to_an_event_are_ignored_or_kept(kind:
         full = {
             ev.Join: 6,
             ev.Enter: 9,
-            ev.Exit: 13,
+            ev.Exit: 14,
             ev.Removal: 11,
             ev.Correction: 12,
             ev.Setting: 9,
@@ -82,7 +82,7 @@ def test_fields_that_a_newer_node_appended_to_an_event_are_ignored_or_kept(kind:
         }.get(type(body), 0)
         defaults = {
             ev.Enter: {5: [], 8: 0},
-            ev.Exit: {10: 0, 11: "", 12: ""},
+            ev.Exit: {10: 0, 11: "", 12: "", 13: ""},
             ev.Removal: {5: [], 6: "", 7: 0, 8: 0, 10: ""},
             ev.Setting: {5: "", 7: "", 8: ""},
             ev.Listing: {6: "", 7: "", 8: [None, "", "", "", ""], 9: ""},

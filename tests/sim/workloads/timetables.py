@@ -110,9 +110,9 @@ class Timetables:
         mode = rng.choice(("open", "closed"))
         hours = hours_with_edge(rng, EPOCH_MS + cluster.time_ms + 60_000)
         weights: dict[Command, int] = {
-            SetTimetable(gate, mode, (hours,), request): 4,
+            SetTimetable(gate, mode, (hours,), request, replace=True): 4,
             SetTimetable(gate, mode, (), request): 1,
             SetMode(gate, rng.choice((mode, "auto")), request, for_s=rng.randrange(1, 15)): 3,
-            SetRule("admit", rng.choice(("all", "known")), request, rows=(hours,)): 2,
+            SetRule("admit", rng.choice(("all", "known")), request, rows=(hours,), replace=True): 2,
         }
         return rng.choices(list(weights), list(weights.values()))[0]

@@ -230,14 +230,14 @@ def test_check_config_loads_the_cookie_as_the_daemon_will(
     assert "No such file" in capsys.readouterr().err
     cookie.write_text("s3cret\n")
     cookie.chmod(0o600)
-    assert main(check) == 0
+    assert main(check) == 2
     assert "short enough to be guessed" in capsys.readouterr().err
     cookie.write_text("0123456789abcdef" * 4)
     assert main(check) == 0
     assert capsys.readouterr().err == ""
     cookie.chmod(0o644)
-    assert main(check) == 0
-    assert "warning: others can read" in capsys.readouterr().err
+    assert main(check) == 2
+    assert "others can read" in capsys.readouterr().err
     cookie.write_text(" \n")
     assert main(check) == 2
     assert "is empty" in capsys.readouterr().err

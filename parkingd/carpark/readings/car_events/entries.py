@@ -6,7 +6,7 @@ before the car's last exit thus does not revive the car, and an exit ends no lat
 
 from collections.abc import Sequence
 
-from parkingd.carpark.readings.car_events.holders import holder_at
+from parkingd.carpark.readings.car_events.holders import group_and_holder_at, holder_at
 from parkingd.carpark.readings.car_events.plate_keys import other_keys
 from parkingd.core.cars.rights import ticket_group
 from parkingd.core.cars.stays import Stays
@@ -111,9 +111,8 @@ def mint_entry(
 def _ticket_at(
     replica: Replica, plate: str, at: HybridTime | None, physical_ms: int
 ) -> LaterFields:
-    state, at_ms = replica.state, physical_ms if at is None else hybrid.physical_ms(at)
-    group = ticket_group(state.plate_list, plate, at_ms)
-    return with_ticket((), group, holder_at(state, plate, at_ms))
+    at_ms = physical_ms if at is None else hybrid.physical_ms(at)
+    return with_ticket((), *group_and_holder_at(replica.state, plate, at_ms))
 
 
 class NewCars:
