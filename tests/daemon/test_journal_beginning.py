@@ -74,7 +74,9 @@ def test_retention_a_raised_retention_and_a_later_node(cluster: Cluster) -> None
     assert begins(larry, "--since", "12h", "--plate", "MU22") is None
 
 
-def test_a_report_by_group_outlives_the_journal_or_is_refused(cluster: Cluster) -> None:
+def test_a_report_by_group_outlives_the_journal_and_the_machines_or_is_refused(
+    cluster: Cluster,
+) -> None:
     gary = cluster.start("gary", "--journal-days", 1)
     gary.read("list", "add", "KA1", "--group", "acme")
     gary.read("track", "KA1", 1, "--time", "80h")
@@ -86,14 +88,25 @@ def test_a_report_by_group_outlives_the_journal_or_is_refused(cluster: Cluster) 
     report = ("report", "--by", "group", "--since", "9d")
     until(lambda: gary.read(*report)["since"].endswith(":00.000Z"), "the totals have the stay")
     assert [(it["group"], it["hours"]) for it in gary.read(*report)["items"]] == [("acme", 8)]
-    larry = cluster.start("larry", "--journal-days", 1, "--api", 0)
-    larry.wait_for("members=2", "past")
-    refused = larry.ctl(*report, "--format", "csv")
+    items, node = gary.read(*report)["items"], gary
+    for name in ("larry", "harry"):
+        old, node = node, cluster.start(name, "--journal-days", 1)
+        node.wait_for("members=2", "past")
+        old.stop()
+        node.read("members", "forget", old.name)
+        node.wait_for("past")
+        assert node.read(*report)["items"] == items
+    node.stop()
+    with closing(sqlite3.connect(cluster.data_dir("harry") / "parkingd.db")) as stored, stored:
+        stored.execute("DELETE FROM group_total")  # As after an upgrade.
+    harry = cluster.start("harry", "--journal-days", 1, "--api", 0)
+    harry.wait_for("past")
+    refused = harry.ctl(*report, "--format", "csv")
     assert (refused.status, refused.error["code"]) == (6, "not_kept")
-    headers = json_headers(larry.read("token", "add", "reader", "read")["token"])
+    headers = json_headers(harry.read("token", "add", "reader", "read")["token"])
     path = "/v1/group_report?since=2020-01-01T00:00Z"
-    assert fetch(larry.address("api"), path, None, headers).status == 410
-    assert larry.read(*report[:4], "2d")["items"] == []
+    assert fetch(harry.address("api"), path, None, headers).status == 410
+    assert harry.read(*report[:4], "2d")["items"] == []
 
 
 def test_a_node_that_is_still_copying_says_so(cluster: Cluster) -> None:

@@ -18,6 +18,7 @@ SUMMARIES_MAX: Final = 500
 """Quarters in one `Changes`."""
 PAGE_LINES_MAX: Final = 500
 PAGE_PARTS_MAX: Final = 100
+PAGE_TOTALS_MAX: Final = 500
 
 type Position = tuple[int, int]
 """A place in one node's journal: the time and the row number of a line."""
@@ -252,6 +253,58 @@ class GroupUsages(NamedTuple):
     groups: list[GroupUsage]
 
 
+type TotalsKey = tuple[int, str]
+"""A quarter, and the name of a group."""
+
+type TotalsRow = tuple[int, str, int, int, int, int, int, int]
+"""A `TotalsKey`, and the fields of `group_totals.QuarterTotals`."""
+
+
+class CountLacking(NamedTuple):
+    """Asks how many quarter-hours have counts, but neither all their lines nor their totals."""
+
+
+class Lacking(NamedTuple):
+    """The answer to `CountLacking`."""
+
+    quarters: int
+
+
+class ReadTotals(NamedTuple):
+    """Asks for a page of the groups' totals, for a node that lacks some."""
+
+    lacking: int
+    """The `Lacking.quarters` of that node. Totals that lack as many are not sent."""
+    oldest_ms: int
+    """That node has no lines from before this wall time, so the totals must include them."""
+    after: TotalsKey | None = None
+    """The last row of the previous page."""
+
+
+class TotalsPage(NamedTuple):
+    """The answer to `ReadTotals`. A page without rows is the last."""
+
+    rows: tuple[TotalsRow, ...]
+    until_ms: int = 0
+    digest: int = 0
+    """In the first page: the end of the totals, and the digest of all their rows (63 bits)."""
+
+
+class TakeTotals(NamedTuple):
+    """Asks the store to save a page of another node's totals. Every line that they include must
+    have been submitted to the store before the first page, or its stay could count twice."""
+
+    page: TotalsPage
+    is_first: bool
+
+
+class TotalsTaken(NamedTuple):
+    """The answer to `TakeTotals`."""
+
+    is_torn: bool
+    """The totals have changed between their pages, so the copy was dropped."""
+
+
 type PastQuery = (
     ListChanges
     | Compare
@@ -261,5 +314,19 @@ type PastQuery = (
     | FindPlates
     | ReadLatest
     | ReadGroupUsage
+    | CountLacking
+    | ReadTotals
+    | TakeTotals
 )
-type PastAnswer = Changes | Wants | Page | Taken | PastSlice | Latest | GroupUsages
+type PastAnswer = (
+    Changes
+    | Wants
+    | Page
+    | Taken
+    | PastSlice
+    | Latest
+    | GroupUsages
+    | Lacking
+    | TotalsPage
+    | TotalsTaken
+)

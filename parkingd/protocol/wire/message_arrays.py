@@ -225,6 +225,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     31: layout(
         messages.PastChanges, 4,
         nonce=NONCE, epoch=NONCE, upto=SEQ, quarters=past_arrays.SUMMARIES, is_filling=BOOLEAN,
+        serves_totals=BOOLEAN,
     ),
     32: layout(messages.PastWant, 2, nonce=NONCE, wants=past_arrays.WANTS),
     KIND_PAST_PAGE: layout(
@@ -243,6 +244,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         is_entry=BOOLEAN,
     ),
     38: report_layout(messages.DeviceReport, STATE),
+    39: layout(messages.PastTotalsAsk, 2, nonce=NONCE, query=past_arrays.READ_TOTALS),
+    40: layout(messages.PastTotals, 3, nonce=NONCE, page=past_arrays.TOTALS_PAGE, context=CONTEXT),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}
@@ -260,6 +263,7 @@ LARGE_KINDS: Final = frozenset(
         messages.RootAnswer,
         messages.Unreachable,
         messages.PastPage,
+        messages.PastTotals,
     )
 )
 """The kinds whose frames may have `limits.CHUNK_FRAME_BYTES_MAX`: chunks, and the messages with a

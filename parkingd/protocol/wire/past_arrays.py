@@ -76,6 +76,13 @@ def _detail(item: object) -> tuple[str, str | int | None]:
     return checks.text(name, "detail", NAME_LENGTH_MAX), cast("str | int | None", value)
 
 
+def _totals_key(value: object) -> values.TotalsKey:
+    quarter, name = checks.fields(value, 2, "totals")[:2]
+    return checks.integer(quarter, *_QUARTER, "totals"), checks.text(
+        name, "totals", NAME_LENGTH_MAX
+    )
+
+
 def _lines(count_max: int) -> FieldType:
     fields = (
         integer(0, 0), WALL_MS, text(NAME_LENGTH_MAX),  # seq, at_ms, type
@@ -110,3 +117,14 @@ SUMMARIES: Final = array(_integers(_QUARTER, _DIGEST), values.SUMMARIES_MAX)
 WANTS: Final = array(_reader(_WANT), values.PAGE_PARTS_MAX)
 PARTS: Final = array(_reader(_PART), values.PAGE_PARTS_MAX)
 PUSHED: Final = _lines(PUSH_LINES_MAX)
+
+_TOTALS_ROW: Final = (integer(*_QUARTER), text(NAME_LENGTH_MAX), *[integer(*_COUNT)] * 6)
+READ_TOTALS: Final = checked(_reader(layout(
+    values.ReadTotals, 3,
+    lacking=integer(*_QUARTER), oldest_ms=WALL_MS, after=optional(checked(_totals_key)),
+)))  # fmt: skip
+TOTALS_PAGE: Final = checked(_reader(layout(
+    values.TotalsPage, 3,
+    rows=table(_TOTALS_ROW, tuple, values.PAGE_TOTALS_MAX), until_ms=WALL_MS,
+    digest=integer(*_DIGEST),
+)))  # fmt: skip

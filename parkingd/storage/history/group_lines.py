@@ -90,7 +90,7 @@ def is_due(connection: sqlite3.Connection, before_ms: int) -> bool:
 
 def add_to_totals(connection: sqlite3.Connection, before_ms: int) -> Steps[None]:
     """Add the lines that expire at this wall time to the totals, with those of the next day and of
-    its lead. Only the last step writes."""
+    its lead. Only the last step writes, unless the totals were replaced meanwhile."""
     stored = group_table.progress(connection)
     third_ms = _third_ms(connection, before_ms)
     until_ms = _rounded_up(before_ms + min(LEAD_MS, third_ms) + min(DAY_MS, third_ms))
@@ -102,7 +102,8 @@ def add_to_totals(connection: sqlite3.Connection, before_ms: int) -> Steps[None]
     for group in totals.groups():
         rows += group.rows()
         yield
-    group_table.add(connection, rows, reached)
+    if stored == group_table.progress(connection):
+        group_table.add(connection, rows, reached)
 
 
 def _third_ms(connection: sqlite3.Connection, before_ms: int) -> int:

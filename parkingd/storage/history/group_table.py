@@ -14,7 +14,8 @@ from itertools import batched
 from typing import Final
 
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.history.past.group_totals import Progress, QuarterTotals, Row
+from parkingd.protocol.history.past.group_totals import Progress, QuarterTotals
+from parkingd.protocol.values.past import PAGE_TOTALS_MAX, TotalsKey, TotalsRow
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import insert_rows
 from parkingd.storage.history.journal_table import greatest_seq
@@ -22,26 +23,28 @@ from parkingd.storage.history.shared_lines import last_copy
 
 _NUMBERS: Final = tuple(it.name for it in fields(QuarterTotals))
 
-GROUP_SCHEMA: Final = (
-    "CREATE TABLE IF NOT EXISTS group_total (quarter INTEGER NOT NULL, name TEXT NOT NULL, "
+TABLE: Final = "group_total"
+DEFINITION: Final = (
+    "(quarter INTEGER NOT NULL, name TEXT NOT NULL, "
     + "".join(f"{it} INTEGER NOT NULL, " for it in _NUMBERS)
-    + "PRIMARY KEY (quarter, name)) WITHOUT ROWID",
+    + "PRIMARY KEY (quarter, name)) WITHOUT ROWID"
+)
+GROUP_SCHEMA: Final = (
+    f"CREATE TABLE IF NOT EXISTS {TABLE} {DEFINITION}",
     "CREATE TABLE IF NOT EXISTS group_progress (one INTEGER PRIMARY KEY, until_ms INTEGER NOT NULL,"
     " own_seq INTEGER NOT NULL, copy_seq INTEGER NOT NULL, first_quarter INTEGER NOT NULL)",
 )
-GROUP_TABLES: Final = ("group_total", "group_progress")
+GROUP_TABLES: Final = (TABLE, "group_progress")
 
 IS_TOTAL: Final = f"typeof(name) = 'text' AND typeof({' + '.join(_NUMBERS)}) = 'integer'"
 """Whether a row of ``group_total`` is well-formed."""
-
-PAGE_ROWS: Final = 500
 
 _ADD: Final = "ON CONFLICT (quarter, name) DO UPDATE SET " + ", ".join(
     f"{it} = {it} + excluded.{it}" for it in _NUMBERS
 )
 _PAGE: Final = f"""
 SELECT json_group_array(json_array(quarter, name, {", ".join(_NUMBERS)})) FROM
-(SELECT * FROM group_total WHERE (quarter, name) > (?, ?) ORDER BY quarter, name LIMIT ?)
+(SELECT * FROM {{table}} WHERE (quarter, name) > (?, ?) ORDER BY quarter, name LIMIT ?)
 """
 
 
@@ -58,19 +61,37 @@ def first_quarter(connection: sqlite3.Connection) -> int:
     return int(connection.execute(sql).fetchone()[0])
 
 
-def add(connection: sqlite3.Connection, rows: Sequence[Row], reached: Progress) -> None:
+def add(connection: sqlite3.Connection, rows: Sequence[TotalsRow], reached: Progress) -> None:
     """Add these totals to the stored ones, which then have reached this progress."""
-    for some in batched(rows, PAGE_ROWS, strict=False):
-        insert_rows(connection, "group_total", some, upsert=_ADD)
+    for some in batched(rows, PAGE_TOTALS_MAX, strict=False):
+        insert_rows(connection, TABLE, some, upsert=_ADD)
     insert_rows(connection, "group_progress", [(1, *reached, first_quarter(connection))])
 
 
-def pages(connection: sqlite3.Connection, first: int) -> Iterator[list[Row]]:
+def replace(connection: sqlite3.Connection, table: str, reached: Progress) -> None:
+    """Replace the totals with those of this table, which have reached this progress."""
+    connection.execute(f"DELETE FROM {TABLE}")
+    connection.execute(f"INSERT INTO {TABLE} SELECT * FROM {table}")
+    add(connection, (), reached)
+
+
+def page(
+    connection: sqlite3.Connection, after: TotalsKey | tuple[int, bytes] | None, table: str = TABLE
+) -> list[TotalsRow]:
+    """The next totals after this key, in ascending order."""
+    values = *(after or (-1, "")), PAGE_TOTALS_MAX
+    (rows,) = connection.execute(_PAGE.format(table=table), values).fetchone()
+    return sorted(map(tuple, json.loads(rows)))
+
+
+def pages(
+    connection: sqlite3.Connection, first: int, table: str = TABLE
+) -> Iterator[list[TotalsRow]]:
     """The totals from this quarter-hour on."""
-    after: tuple[int, str | bytes] = first - 1, b""  # A blob is greater than every text.
-    while rows := json.loads(connection.execute(_PAGE, (*after, PAGE_ROWS)).fetchone()[0]):
+    rows = page(connection, (first - 1, b""), table)  # A blob is greater than every text.
+    while rows:
         yield rows
-        after = max((quarter, name) for quarter, name, *_ in rows)
+        rows = page(connection, rows[-1][:2], table)
 
 
 def expire(connection: sqlite3.Connection, first: int) -> None:

@@ -24,7 +24,13 @@ from parkingd.protocol.values import past as values
 from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
 from parkingd.storage.disk.columns import signed, unsigned
-from parkingd.storage.history import group_lines, group_table, journal_table, shared_lines
+from parkingd.storage.history import (
+    group_copy,
+    group_lines,
+    group_table,
+    journal_table,
+    shared_lines,
+)
 from parkingd.storage.history.copies import JournalCopies
 from parkingd.storage.history.counter import UNJUDGED_SCHEMA, CountUpdater, Steps
 from parkingd.storage.history.counts_table import (
@@ -91,6 +97,7 @@ class History:
         self._before_expiry: Steps[None] | None = None
         self._totalling: Steps[None] | None = None
         """The replay that adds lines to the groups' totals. It outlasts a draft."""
+        self._totals_copy = group_copy.TotalsCopy(connection)
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
         self._expired_quarter: int | None = None
@@ -175,8 +182,7 @@ class History:
         deletes those from before this wall time. `overdue_ms` is set if another step is needed."""
         self.overdue_ms = before_ms
         if self._totalling:
-            if _run_one_step(self._totalling):
-                self._totalling, self.must_commit = None, True
+            self._continue_totalling()
             return
         self._before_expiry = self._before_expiry or self._counter.catch_up()
         if not _run_one_step(self._before_expiry):
@@ -201,6 +207,10 @@ class History:
                 self._quarters.close(quarter)
         if not has_more and until_ms == before_ms:
             self.overdue_ms = None
+
+    def _continue_totalling(self) -> None:
+        if self._totalling and _run_one_step(self._totalling):
+            self._totalling, self.must_commit = None, True
 
     def finish_expiry(self) -> Steps[None]:
         """Delete the lines from before `overdue_ms`."""
@@ -269,12 +279,48 @@ class History:
             case values.ReadGroupUsage():
                 yield from self._counter.catch_up()
                 return (yield from group_lines.read_group_usage(self.connection, query))
+            case values.CountLacking() | values.ReadTotals() | values.TakeTotals():
+                return (yield from self._answer_about_totals(query))
             case values.FindPlates():
                 return (yield from find_plates(self.connection, query))
             case values.ReadLatest():
                 return (yield from self._read_latest(query))
             case _:
                 assert_never(query)
+
+    def _answer_about_totals(
+        self, query: values.CountLacking | values.ReadTotals | values.TakeTotals
+    ) -> Steps[PastAnswer]:
+        if isinstance(query, values.TakeTotals):
+            taken = yield from self._totals_copy.take(query)
+            self.must_commit = True
+            return taken
+        if isinstance(query, values.ReadTotals) and query.after is not None:
+            return values.TotalsPage(tuple(group_table.page(self.connection, query.after)))
+        lacking = len((yield from group_copy.lacking_quarters(self.connection)))
+        if isinstance(query, values.CountLacking):
+            return values.Lacking(lacking)
+        if lacking >= query.lacking:
+            return values.TotalsPage(())
+        yield from self._add_to_totals(query.oldest_ms)
+        return (yield from group_copy.first_page(self.connection))
+
+    def _add_to_totals(self, before_ms: int) -> Steps[None]:
+        """Let the totals see all stored lines. This waits for a replay that expiry has begun, and
+        begins again if an erasure has cancelled its own."""
+        has_ended = False
+
+        def replay() -> Steps[None]:
+            nonlocal has_ended
+            yield from group_lines.add_to_totals(self.connection, before_ms)
+            has_ended = True
+
+        while not has_ended:
+            if not self._totalling:
+                yield from self._counter.catch_up()
+                self._totalling = self._totalling or replay()
+            self._continue_totalling()
+            yield
 
     def _read_latest(self, query: values.ReadLatest) -> Steps[values.Latest]:
         for _ in range(LATEST_STEPS):

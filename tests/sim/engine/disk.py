@@ -30,6 +30,8 @@ from parkingd.protocol.replica.saved_values import (
 )
 from parkingd.protocol.values.past import (
     Changes,
+    CountLacking,
+    Lacking,
     ListChanges,
     PastAnswer,
     PastQuery,
@@ -207,7 +209,8 @@ class FakeDisk:
         if self.keeps_lines:
             self.history.finish()
             return self.history.run(query)
-        return {ListChanges: Changes(0, ()), TakePage: Taken(0)}.get(type(query))
+        empty = {ListChanges: Changes(0, ()), TakePage: Taken(0), CountLacking: Lacking(0)}
+        return empty.get(type(query))
 
     def _commit_group(self) -> list[Persisted | StorageFailed | StorageRecovered]:
         committable = self._committable()

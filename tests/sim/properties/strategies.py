@@ -320,6 +320,7 @@ quarters = below(2**28)
 digests = below(2**63 - 1)
 counts = st.integers(-(2**48), 2**48)
 positions = st.none() | st.tuples(walls, st.integers(-(2**63), 2**63 - 1))
+totals_rows = st.tuples(quarters, names, *[counts] * 6)
 past_wants = every_field(
     past.Want,
     quarters,
@@ -460,12 +461,23 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.PastChanges: every_field(
         msg.PastChanges,
         *(nonces, nonces, numbers, up_to(past.SUMMARIES_MAX, st.tuples(quarters, digests))),
-        st.booleans(),
+        *(st.booleans(), st.booleans()),
     ),
     msg.PastWant: every_field(msg.PastWant, nonces, up_to(past.PAGE_PARTS_MAX, past_wants)),
     msg.PastPage: every_field(msg.PastPage, nonces, up_to(4, past_parts), contexts),
     msg.PastPush: every_field(msg.PastPush, nonces, up_to(4, shared_lines())),
     msg.PastAck: every_field(msg.PastAck, nonces),
+    msg.PastTotalsAsk: every_field(
+        msg.PastTotalsAsk,
+        nonces,
+        every_field(past.ReadTotals, quarters, walls, st.none() | st.tuples(quarters, names)),
+    ),
+    msg.PastTotals: every_field(
+        msg.PastTotals,
+        nonces,
+        every_field(past.TotalsPage, up_to(past.PAGE_TOTALS_MAX, totals_rows), walls, digests),
+        contexts,
+    ),
     msg.Heartbeat: every_field(
         msg.Heartbeat,
         numbers,

@@ -95,6 +95,10 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.PastPage(18, (past.Part(1_988_888, COUNTS, (DENIAL,), (WALL_MS, 3)),), CONTEXT),
     msg.PastPush(19, (DENIAL,)),
     msg.PastAck(19),
+    msg.PastTotalsAsk(20, past.ReadTotals(96, WALL_MS, (1_988_888, "acme"))),
+    msg.PastTotals(
+        20, past.TotalsPage(((1_988_889, "acme", 3, 2, 1, -1, 2, -900),), WALL_MS, 2**62), CONTEXT
+    ),
     msg.Goodbye(300),
     msg.Delta(RUNS),
     msg.Pull(12, LOT, CONTEXT, None, CHECKSUM),
@@ -146,6 +150,7 @@ BODIES: tuple[ev.Body, ...] = (
     ev.Listing("MÜKR1", ev.ACCESS_DENIED, ((OTHER, 5),), WALL_MS, "staff", "left in May"),
 )
 LATER: dict[str, msg.Message] = {
+    "message/PastChanges/totals": msg.PastChanges(17, 99, 6, (), True, serves_totals=True),
     "message/Opened/again": msg.Opened(2, (CAUSE,), WALL_MS, 7, True, is_again=True),
     "message/Heartbeat/contested": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), contested=((2, "hoek"), (3, "larry"))

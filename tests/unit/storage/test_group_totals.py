@@ -1,7 +1,7 @@
 """The totals of the groups outlive the journal's lines, and a report knows what they lack."""
 
 import random
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from pathlib import Path
 
@@ -11,7 +11,14 @@ from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.values.lines import Detail, Occurrence
-from parkingd.protocol.values.past import CarInside, GroupUsages, ReadGroupUsage
+from parkingd.protocol.values.past import (
+    CarInside,
+    CountLacking,
+    GroupUsages,
+    ReadGroupUsage,
+    ReadTotals,
+    TakeTotals,
+)
 from parkingd.storage.damage.rebuild import rebuild_at_start
 from parkingd.storage.history import group_table
 from parkingd.storage.history.counts_table import KEPT_LONGER_MS
@@ -61,7 +68,7 @@ def plates_in(history: History) -> list[str]:
 def test_a_report_is_the_same_after_its_lines_have_expired(
     days: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(group_table, "PAGE_ROWS", 7)
+    monkeypatch.setattr(group_table, "PAGE_TOTALS_MAX", 7)
     rng, passages = random.Random(days), []
     for number in range(200):
         unit_ms = rng.choice((1_000, QUARTER_MS))
@@ -156,3 +163,79 @@ def test_a_rebuilt_database_keeps_the_totals(tmp_path: Path, loses_progress: boo
     with closing(Database.open(tmp_path / "db")) as database:
         found = report(database.history, START, START + 9 * DAY_MS)
     assert (found.groups, found.missing_ms) == ([("acme", 2, 2 * HOUR_MS, 1, 0, 0, 0)], 0)
+
+
+def copy_totals(
+    source: MemoryHistory, target: MemoryHistory, meanwhile: Callable[[], object] = lambda: None
+) -> bool:
+    """Copy as a round does. Returns whether the copy was torn."""
+    query = ReadTotals(target.run(CountLacking()).quarters, START + 9 * DAY_MS)
+    while (page := source.run(query)).rows:
+        target.run(TakeTotals(page, is_first=query.after is None))
+        query = query._replace(after=page.rows[-1][:2])
+        meanwhile()
+    return query.after is not None and target.run(TakeTotals(page, is_first=False)).is_torn
+
+
+def with_totals_only_of(passages: Sequence[Passage], days: range) -> MemoryHistory:
+    history = history_of(passages, START + 9 * DAY_MS)
+    quarters = [(START + it * DAY_MS) // QUARTER_MS for it in (days.start, days.stop)]
+    history.connection.execute(
+        "DELETE FROM group_total WHERE quarter < ? OR quarter >= ?", quarters
+    )
+    return history
+
+
+DAILY = [
+    passage
+    for day in range(30)
+    for came_ms in [START + day * DAY_MS + HOUR_MS]
+    for passage in stay(f"D{day:02}" * 2, "acme", came_ms, came_ms + HOUR_MS)
+]
+MONTH = START, START + 31 * DAY_MS
+
+
+@pytest.mark.parametrize("source_days", [-60, 9, 20])
+def test_copied_totals_count_each_stay_once_whatever_the_members_retention_is(
+    source_days: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(group_table, "PAGE_TOTALS_MAX", 7)
+    entry, exit_ = stay("AAA111", "staff", START, START + 30 * DAY_MS)
+    source = history_of([*DAILY, entry], START + source_days * DAY_MS)
+    target = with_totals_only_of([*DAILY, entry], range(0))
+    for history in (source, target):  # Neither node's totals have seen this exit.
+        history.apply(Persist(2, journal=lines_of([exit_], 100)))
+    assert report(target, *MONTH).missing_ms
+    assert not copy_totals(source, target)
+    whole = report(history_of([*DAILY, entry, exit_]), *MONTH)
+    assert report(target, *MONTH) == report(source, *MONTH) == whole
+    target.apply(Persist(3, journal_before=START + 40 * DAY_MS))
+    assert report(target, *MONTH) == whole
+
+
+@pytest.mark.parametrize("theirs", [range(3), range(3, 30)])
+def test_a_node_keeps_totals_that_the_member_lacks(theirs: range) -> None:
+    source, target = with_totals_only_of(DAILY, theirs), with_totals_only_of(DAILY, range(3))
+    before = list(group_table.pages(target.connection, 0))
+    assert not copy_totals(source, target)
+    assert list(group_table.pages(target.connection, 0)) == before
+
+
+@pytest.mark.parametrize("is_scrubbed", [False, True])
+def test_a_copy_that_is_disturbed_between_its_pages_is_dropped(
+    is_scrubbed: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(group_table, "PAGE_TOTALS_MAX", 7)
+    source, target = with_totals_only_of(DAILY, range(30)), with_totals_only_of(DAILY, range(0))
+
+    def disturb() -> None:
+        if is_scrubbed:
+            for place in ("FILE", "MEMORY"):
+                target.connection.execute(f"PRAGMA temp_store = {place}")
+        else:
+            source.connection.execute("UPDATE group_total SET extra_ms = extra_ms + 1")
+
+    assert copy_totals(source, target, disturb)
+    assert list(group_table.pages(target.connection, 0)) == []
+    assert not copy_totals(source, target)
+    assert report(target, *MONTH) == report(source, *MONTH)

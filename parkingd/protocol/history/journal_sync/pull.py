@@ -5,6 +5,12 @@
     member  PastWant -> PastPage      their counts and lines; repeated until no want is left
     store   TakePage -> Taken
 
+Some rounds then copy the groups' totals, if this node lacks any and the member lacks fewer:
+
+    store   CountLacking -> Lacking
+    member  PastTotalsAsk -> PastTotals    repeated until a page is empty
+    store   TakeTotals -> TotalsTaken
+
 Invariants: one step is in progress at any time, so copying cannot delay the cars at the gates. A
 page is stored only once this node has applied every event of its sender, so no event gets a second
 journal line. A member's cursor moves only when everything before it is stored, so a round may end
@@ -27,12 +33,25 @@ from parkingd.protocol.values.past import (
     SUMMARIES_MAX,
     Census,
     Compare,
+    CountLacking,
+    Lacking,
     Part,
     PastAnswer,
+    ReadTotals,
+    TakeTotals,
+    TotalsPage,
+    TotalsTaken,
     Want,
     Wants,
 )
-from parkingd.protocol.wire.messages import PastAsk, PastChanges, PastPage, PastWant
+from parkingd.protocol.wire.messages import (
+    PastAsk,
+    PastChanges,
+    PastPage,
+    PastTotals,
+    PastTotalsAsk,
+    PastWant,
+)
 from parkingd.protocol.wire.past_arrays import GROUPS_MAX
 
 ROUND_MS: Final = 10_000
@@ -53,10 +72,19 @@ POSTPONED_MS_MAX: Final = 60_000
 STEP_MS_MAX: Final = 10_000
 """A round is abandoned if a response, or the events of a page, take longer than this."""
 
+TOTALS_MS: Final = 3_600_000
+"""The interval at which a node looks again for totals that it lacks and a member has."""
+
+TOTALS_STEP_MS_MAX: Final = 300_000
+"""`STEP_MS_MAX` for the first page of totals, for which the member replays its whole journal."""
+
 ALONE_MS: Final = 10_000
 """A node that may lack lines waits this long for a neighbour before it takes a census."""
 
 _NEVER: Final = -(2**62)
+
+type _Request = PastAsk | PastWant | PastTotalsAsk
+type Response = PastChanges | PastPage | PastTotals
 
 
 @dataclass(slots=True)
@@ -69,6 +97,8 @@ class _Progress:
     """When the last round began."""
     copied_ms: int = _NEVER
     """The start of the last round that ended with nothing left to copy."""
+    totals_ms: int = _NEVER
+    """The start of the last round that left no totals to copy."""
     is_filling: bool = False
     """Whether the member reported that it is still copying the past from its own neighbours."""
     apart_since_ms: int | None = None
@@ -81,7 +111,9 @@ class _Round:
     progress: _Progress
     changes: PastChanges | None = None
     wants: tuple[Want, ...] = ()
-    request: PastAsk | PastWant | None = None
+    totals: ReadTotals | None = None
+    """The page of totals that is being copied."""
+    request: _Request | None = None
     """The request that awaits its response."""
     sent_ms: int = 0
     until_ms: int | None = None
@@ -100,7 +132,7 @@ class JournalPull:
         self._pull = pull
         self._progress: dict[str, _Progress] = {}
         self._round: _Round | None = None
-        self._page: PastPage | None = None
+        self._page: PastPage | PastTotals | None = None
         """The page of the round, while it waits for its events."""
         self._next_round_ms = now.mono_ms + ROUND_MS
         self._journal_seq = shared.journal.used_seq
@@ -249,10 +281,19 @@ class JournalPull:
         if round_.wants:
             self._send(round_, PastWant(nonce, _first_wants(round_.wants)), now)
             return
+        if round_.totals is not None:
+            if round_.totals.after is None:
+                round_.until_ms = now.mono_ms + TOTALS_STEP_MS_MAX
+            self._send(round_, PastTotalsAsk(nonce, round_.totals), now)
+            return
         if changes is not None:
             progress.epoch, progress.after = changes.epoch, changes.upto
         if changes is None or len(changes.quarters) == SUMMARIES_MAX:
             self._send(round_, PastAsk(nonce, progress.epoch, progress.after), now)
+            return
+        if changes.serves_totals and not changes.is_filling and self._are_totals_due(round_):
+            round_.until_ms = None
+            self._sync.query(CountLacking(), partial(self._on_answer, round_))
             return
         progress.copied_ms, progress.is_filling = progress.asked_ms, changes.is_filling
         self._has_copied |= progress.copied_ms >= self._missed_ms and not changes.is_filling
@@ -260,7 +301,13 @@ class JournalPull:
         self._round = None
         self._begin(now)
 
-    def _send(self, round_: _Round, request: PastAsk | PastWant, now: Now) -> None:
+    def _are_totals_due(self, round_: _Round) -> bool:
+        progress, member = round_.progress, self._shared.members.get(round_.name)
+        assert member is not None
+        due_ms = max(member.alive_since_ms, self._missed_ms, progress.asked_ms - TOTALS_MS)
+        return progress.totals_ms < due_ms <= progress.asked_ms
+
+    def _send(self, round_: _Round, request: _Request, now: Now) -> None:
         round_.request, round_.sent_ms = request, now.mono_ms
         member = self._shared.members.get(round_.name)
         assert member is not None
@@ -270,13 +317,13 @@ class JournalPull:
         self._shared.counters["past_rounds_failed"] += 1
         self._round = self._page = None
 
-    def receive(self, member: Member, response: PastChanges | PastPage, now: Now) -> None:
+    def receive(self, member: Member, response: Response, now: Now) -> None:
         """Continue the round with this response. A late or unfitting one is dropped."""
         round_ = self._round
         if round_ is None or member.name != round_.name or not _answers(response, round_.request):
             return
         round_.request = None
-        if isinstance(response, PastPage):
+        if isinstance(response, PastPage | PastTotals):
             self._page = response
             self.take_if_covered(now)
             if self._page is not None:
@@ -296,23 +343,46 @@ class JournalPull:
             return
         context = self._shared.replica.state.context
         if self._sync.is_usable(now) and context.covers(from_wire(page.context)):
-            round_.wants = _remaining(round_.wants, page.parts)
             round_.until_ms = None
             self._page = None
+            if isinstance(page, PastTotals):
+                self._take_totals(round_, page.page, now)
+                return
+            round_.wants = _remaining(round_.wants, page.parts)
             self._sync.take(page.parts, now, partial(self._on_answer, round_))
+
+    def _take_totals(self, round_: _Round, page: TotalsPage, now: Now) -> None:
+        asked = round_.totals
+        assert asked is not None
+        is_first = asked.after is None
+        if self._missed_ms > round_.progress.asked_ms:
+            self._abandon()  # The totals may include lines that are still to be copied.
+            return
+        round_.totals = asked._replace(after=page.rows[-1][:2]) if page.rows else None
+        if is_first and not page.rows:
+            self._on_answer(round_, TotalsTaken(is_torn=False), now)
+        else:
+            self._sync.query(TakeTotals(page, is_first), partial(self._on_answer, round_))
 
     def _on_answer(self, round_: _Round, answer: PastAnswer | None, now: Now) -> None:
         if round_ is not self._round:
             return
-        if answer is None:
-            self._abandon()
-            return
-        if isinstance(answer, Wants):
-            round_.wants = answer.wants
+        match answer:
+            case None | TotalsTaken(is_torn=True):
+                self._abandon()
+                return
+            case Wants(wants=wants):
+                round_.wants = wants
+            case Lacking(quarters=quarters) if quarters:
+                round_.totals = ReadTotals(quarters, self._sync.oldest_ms(now))
+            case Lacking() | TotalsTaken() if round_.totals is None:
+                round_.progress.totals_ms = round_.progress.asked_ms
+            case _:
+                pass
         self._advance(round_, now)
 
 
-def _answers(response: PastChanges | PastPage, request: PastAsk | PastWant | None) -> bool:
+def _answers(response: Response, request: _Request | None) -> bool:
     """Whether this is the response to the request, and advances the round."""
     match request, response:
         case PastAsk(), PastChanges() if request.nonce == response.nonce:
@@ -322,6 +392,9 @@ def _answers(response: PastChanges | PastPage, request: PastAsk | PastWant | Non
             quarters = [part.quarter for part in response.parts]
             asked = [want.quarter for want in request.wants[: len(quarters)]]
             return quarters == asked and _remaining(request.wants, response.parts) != request.wants
+        case PastTotalsAsk(), PastTotals() if request.nonce == response.nonce:
+            after, rows = request.query.after, response.page.rows
+            return not (after and rows and rows[-1][:2] <= after)
         case _:
             return False
 

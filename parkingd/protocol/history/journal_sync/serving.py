@@ -1,4 +1,4 @@
-"""Answers the members' requests for journal lines and counts, and stores the lines they push.
+"""Answers the members' requests for lines, counts and totals, and stores the lines they push.
 
 No state outlives a request. A member has at most one request of each kind at the store, and any
 further one is dropped: the member repeats it.
@@ -9,6 +9,7 @@ from functools import partial
 from typing import NamedTuple
 
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.journal import AHEAD_MS_MAX
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.journal_sync.sync_context import SyncContext
@@ -20,6 +21,7 @@ from parkingd.protocol.values.past import (
     PastAnswer,
     ReadPage,
     Taken,
+    TotalsPage,
 )
 from parkingd.protocol.wire.codec import fits
 from parkingd.protocol.wire.messages import (
@@ -29,11 +31,13 @@ from parkingd.protocol.wire.messages import (
     PastChanges,
     PastPage,
     PastPush,
+    PastTotals,
+    PastTotalsAsk,
     PastWant,
     Route,
 )
 
-type Request = PastAsk | PastWant | PastPush
+type Request = PastAsk | PastWant | PastTotalsAsk | PastPush
 
 
 class _Asker(NamedTuple):
@@ -73,6 +77,11 @@ class JournalServer:
                 self._sync.query(changes, partial(self._respond, asker, self._is_filling()))
             case PastWant(wants=wants):
                 self._read(asker, ReadPage(wants))
+            case PastTotalsAsk(query=query):
+                # A member's fast clock must not move the end of this node's totals into the future.
+                oldest_ms = min(query.oldest_ms, self._shared.clock.cluster_time_ms(now) - DAY_MS)
+                on_answer = partial(self._respond, asker, False)
+                self._sync.query(query._replace(oldest_ms=oldest_ms), on_answer)
             case PastPush(lines=lines):
                 # No node would repair the time of an event's line, so it might never expire.
                 latest_ms = self._shared.clock.cluster_time_ms(now) + AHEAD_MS_MAX
@@ -85,7 +94,9 @@ class JournalServer:
         if isinstance(answer, Taken):
             send(PastAck(asker.nonce))
         elif isinstance(answer, Changes) and asker.epoch == self.epoch:
-            send(PastChanges(asker.nonce, self.epoch, *answer, is_filling))
+            send(PastChanges(asker.nonce, self.epoch, *answer, is_filling, serves_totals=True))
+        elif isinstance(answer, TotalsPage):
+            send(PastTotals(asker.nonce, answer, self._shared.context_wire()))
 
     def _read(self, asker: _Asker, query: ReadPage) -> None:
         self._sync.query(query, partial(self._send_page, asker, query))

@@ -4,13 +4,20 @@ from collections.abc import Callable
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.history.journal_sync.pull import JournalPull
+from parkingd.protocol.history.journal_sync.pull import JournalPull, Response
 from parkingd.protocol.history.journal_sync.push import DenialPush
 from parkingd.protocol.history.journal_sync.repeats import Repeats
 from parkingd.protocol.history.journal_sync.serving import JournalServer, Request
 from parkingd.protocol.history.journal_sync.sync_context import SyncContext
 from parkingd.protocol.members import Member
-from parkingd.protocol.wire.messages import Address, PastAck, PastChanges, PastPage, Route
+from parkingd.protocol.wire.messages import (
+    Address,
+    PastAck,
+    PastChanges,
+    PastPage,
+    PastTotals,
+    Route,
+)
 
 
 class JournalSync:
@@ -38,11 +45,11 @@ class JournalSync:
         self,
         member: Member,
         link: Address | Route | None,
-        message: Request | PastChanges | PastPage | PastAck,
+        message: Request | Response | PastAck,
         now: Now,
     ) -> None:
         """Handle a message from a member of this lot."""
-        if isinstance(message, PastChanges | PastPage):
+        if isinstance(message, PastChanges | PastPage | PastTotals):
             self.pull.receive(member, message, now)
         elif isinstance(message, PastAck):
             self.push.on_ack(message, now)

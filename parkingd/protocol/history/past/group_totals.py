@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 from parkingd.core.events.terms import group_key
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.history.past.verdicts import Line
-from parkingd.protocol.values.past import GroupUsage
+from parkingd.protocol.values.past import GroupUsage, TotalsRow
 
 STEP_ROWS: Final = 500
 
@@ -48,10 +48,6 @@ class QuarterTotals:
     """The time parked, beyond that of the occupancy at the start of the quarter."""
 
 
-type Row = tuple[int, str, int, int, int, int, int, int]
-"""A quarter, the name of a group, and the fields of `QuarterTotals`."""
-
-
 class GroupTotals:
     """Collects the totals of one group."""
 
@@ -78,7 +74,7 @@ class GroupTotals:
         """Add a car that counts for the peak only as it enters."""
         self._edges[at_ms // QUARTER_MS].extend((2 * at_ms + 1, 2 * at_ms + 2))
 
-    def add_row(self, row: Row) -> None:
+    def add_row(self, row: TotalsRow) -> None:
         """Add stored totals."""
         quarter, _, passages, entries, no_exit, more, rise, extra_ms = row
         it = self.quarters[quarter]
@@ -100,7 +96,7 @@ class GroupTotals:
             self.quarters[quarter].rise += rise
             yield
 
-    def rows(self) -> list[Row]:
+    def rows(self) -> list[TotalsRow]:
         """The totals as they are stored."""
         return [
             (quarter, self.name, it.passages, it.entries, it.no_exit, it.more, it.rise, it.extra_ms)

@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
 from parkingd.carpark.reconcile.restamping import Restamping
 from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
+from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.facts import StorageRebuilt
 from parkingd.protocol.api.list_arguments import Condition
@@ -28,6 +29,7 @@ from parkingd.protocol.values.past import (
     PAGE_LINES_MAX,
     Part,
     QuarterCounts,
+    ReadGroupUsage,
     ReadPast,
     TakePage,
 )
@@ -38,7 +40,10 @@ from tests.sim.properties.strategies import messages
 from tests.support.scripted import WALL_MS, Box, Stage
 from tests.support.twins import twin_hello
 
-PAST_KINDS = (msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck)
+PAST_KINDS = (
+    *(msg.PastAsk, msg.PastChanges, msg.PastWant, msg.PastPage, msg.PastPush, msg.PastAck),
+    *(msg.PastTotalsAsk, msg.PastTotals),
+)
 CAR_TYPES = ("entered", "exited", "denied")
 REQUEST = b"r" * 16
 
@@ -112,6 +117,57 @@ def test_a_new_node_copies_the_past_and_publishes_none_of_it() -> None:
     assert answer.met
     b.track("EF3")
     assert b.batches[-1].census == (b.now.wall_ms, 1, None)
+
+
+def lot_with_an_expired_stay() -> tuple[Stage, Box, ReadGroupUsage]:
+    stage, a = lot_with_a_past()
+    came_ms = a.now.wall_ms - 50 * DAY_MS
+    group = ("group", "acme")
+    lines = (
+        Occurrence(0, came_ms, "entered", "X1", 1, "x", 77, 1, detail=(group,)),
+        Occurrence(
+            0, came_ms + 9_000, "exited", "X1", 1, "x", 77, 2, detail=(group, ("stay_s", 9))
+        ),
+    )
+    part = Part(came_ms // QUARTER_MS, QuarterCounts(), lines, None)
+    a.disk.history.run(TakePage((part,), 0, ErasedLines(0, ())))
+    a.disk.history.apply(Persist(0, journal_before=a.now.wall_ms - 30 * DAY_MS))
+    return stage, a, ReadGroupUsage(came_ms - DAY_MS, came_ms + DAY_MS, {})
+
+
+def test_a_new_node_copies_the_groups_totals_once_and_before_its_past_is_complete() -> None:
+    stage, a, report = lot_with_an_expired_stay()
+    stage.holds = (msg.PastTotals,)
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(2 * STEP_MS_MAX)
+    assert past(b) == PastState(False, "copying from a")
+    stage.release()
+    stage.pass_ms(4_000)
+    assert past(b).complete
+    assert b.disk.history.run(report) == a.disk.history.run(report)
+    assert b.disk.history.run(report).groups == [("acme", 1, 9_000, 1, 0, 0, 0)]
+    b.sent.clear()
+    b.start(knows=["a"])
+    stage.pass_ms(2 * ROUND_MS)
+    assert not a.has_sent(msg.PastTotalsAsk) + b.has_sent(msg.PastTotalsAsk)
+
+
+@pytest.mark.parametrize("is_old_release", [False, True])
+def test_the_past_is_complete_beside_a_member_without_totals(
+    is_old_release: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    stage, a, report = lot_with_an_expired_stay()
+    a.disk.history.connection.execute("DELETE FROM group_total")
+    if is_old_release:
+        monkeypatch.setattr(
+            "parkingd.protocol.history.journal_sync.serving.PastChanges",
+            lambda *fields, **_: msg.PastChanges(*fields),
+        )
+    b = stage.box("b", 2).start(knows=["a"])
+    stage.pass_ms(3 * ROUND_MS)
+    assert past(b).complete
+    assert len(b.has_sent(msg.PastTotalsAsk)) == (0 if is_old_release else 1)
+    assert b.disk.history.run(report).missing_ms
 
 
 def test_a_node_that_is_still_copying_takes_a_census_only_while_it_is_alone_for_long() -> None:
