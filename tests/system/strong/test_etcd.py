@@ -146,6 +146,26 @@ def test_a_new_etcd_continues_the_log_after_the_old_one_is_lost(
         assert [len(daemon.plates()) for daemon in daemons] == [12] * 4
 
 
+def test_an_old_cursor_replays_nothing_that_a_restored_node_reads_from_etcd(cluster, one):
+    gary = start(cluster, "gary", one)
+    gary.read("backup", str(backup := cluster.root / "night.db"))
+    gary.read("track", "SEEN11", 1)
+    until(lambda: "SEEN11" in gary.ctl("log", "--local").out, "the line is stored")
+    cursor = gary.read("status")["journal"]["last"]
+    gary.stop()
+    for file in cluster.data_dir("gary").glob("parkingd.db*"):
+        file.unlink()
+    shutil.copy(backup, cluster.data_dir("gary") / "parkingd.db")
+    gary = start(cluster, "gary", one)
+    gary.read("track", "NEW333", 1)
+    answer = gary.ctl("watch", "--from", cursor + 1, "--type", "entered", "--count", 1)
+    assert (json.loads(answer.out)["plate"], json.loads(answer.err)["code"]) == (
+        "NEW333",
+        "snapshot",
+    )
+    until(lambda: "SEEN11" in gary.ctl("log", "--shared").out, "the shared journal has the car")
+
+
 def test_forget_responds_only_when_the_plate_has_left_the_journal(cluster, one):
     larry, gary = start(cluster, "larry", one, command=ENDLESS_ERASURE), start(cluster, "gary", one)
     gary.read("list", "add", "GONE1")

@@ -1,14 +1,15 @@
 """Routes the messages and the store's answers to the parts of the exchange."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
+from parkingd.core.events.kinds import Event
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.journal_sync.pull import JournalPull, Response
 from parkingd.protocol.history.journal_sync.push import DenialPush
 from parkingd.protocol.history.journal_sync.repeats import Repeats
 from parkingd.protocol.history.journal_sync.serving import JournalServer, Request
-from parkingd.protocol.history.journal_sync.sync_context import SyncContext
+from parkingd.protocol.history.journal_sync.sync_context import SyncContext, as_shared
 from parkingd.protocol.members import Member
 from parkingd.protocol.wire.messages import (
     Address,
@@ -33,7 +34,8 @@ class JournalSync:
     ) -> None:
         """Create the parts. ``is_joining`` says whether a snapshot is being joined, and ``pull``
         asks a member for the events that this node lacks."""
-        sync = SyncContext(shared, is_joining)
+        self._shared = shared
+        self._sync = sync = SyncContext(shared, is_joining)
         self.on_done, self.oldest_ms = sync.on_done, sync.oldest_ms
         self.is_storing = sync.is_storing
         self.pull = JournalPull(shared, sync, pull, now)
@@ -55,6 +57,12 @@ class JournalSync:
             self.push.on_ack(message, now)
         elif link is not None:
             self._serving.receive(member.name, link, message, now)
+
+    def store_as_copies(self, events: Iterable[Event], now: Now) -> None:
+        """Store the lines of these applied events in the combined journal, and publish none."""
+        if self._sync.is_usable(now):
+            lines = filter(None, map(self._shared.journal.shared_line, events))
+            self._sync.take_lines(list(map(as_shared, lines)), now, lambda *_: None)
 
     def on_database_replaced(self, now: Now) -> None:
         """Restart the exchange, because a new database may lack lines, and numbers its changes from
