@@ -10,7 +10,6 @@ Invariant: a copy is deleted only if a newer daily backup of the same car park w
 import contextlib
 import json
 import logging
-import os
 import sqlite3
 import threading
 from collections.abc import Collection, Iterator
@@ -25,7 +24,7 @@ from parkingd.protocol.replica.known_erasures import KnownErasures
 from parkingd.protocol.replica.saved_values import META_LOT
 from parkingd.storage.backup import daily_backups
 from parkingd.storage.backup.plate_erasure import draft_of, erase_plates
-from parkingd.storage.disk.data_dir import DATABASE_FILE
+from parkingd.storage.disk.data_dir import DATABASE_FILE, replace_file
 from parkingd.storage.disk.files import (
     BEFORE_UPGRADE,
     REPLACED,
@@ -185,10 +184,7 @@ class OldCopies:
     def _save(self) -> None:
         text = json.dumps([sorted(self._folders), self._copies, self._digest, self._digest_s])
         if text != self._saved and (self._copies or self._saved):
-            draft = self._data_dir / f"{LIST_FILE}.new"
-            draft.touch(0o600)
-            draft.write_text(text, "ascii")
-            os.replace(draft, self._data_dir / LIST_FILE)
+            replace_file(self._data_dir / LIST_FILE, text.encode("ascii"))
             self._saved = text
 
 

@@ -89,7 +89,7 @@ def fsync_directory(path: Path) -> None:
         os.close(descriptor)
 
 
-def _replace_file(path: Path, content: bytes) -> None:
+def replace_file(path: Path, content: bytes) -> None:
     """Replace a file atomically and durably. The new file has mode 0600."""
     temporary = path.with_name(path.name + ".tmp")
     temporary.unlink(missing_ok=True)
@@ -312,7 +312,7 @@ class DataDir:
 
     def _write(self, name: str, text: str) -> None:
         try:
-            _replace_file(self.path / name, text.encode())
+            replace_file(self.path / name, text.encode())
         except OSError as error:
             raise self._failed(error) from error
 

@@ -39,11 +39,14 @@ def seq_of_clock(wall_ms: int) -> int:
 def skip_used(connection: sqlite3.Connection, replica: ReplicaId, wall_ms: int) -> None:
     """Skip the numbers that this node may have used before it took this replica id, in the open
     transaction."""
-    after, upto = greatest_seq(connection), seq_of_clock(wall_ms)
+    # Damage may have taken the lines and the greatest number, and left the gaps.
+    after = max([greatest_seq(connection), *(last for _, last in stored_gaps(connection))])
+    upto = seq_of_clock(wall_ms)
     if upto > after:
         row = after, upto, replica_hex(replica)
         connection.execute("INSERT INTO journal_gap VALUES (?, ?, ?)", row)
-        put_used_seq(connection, upto)
+    if used := max(after, upto):
+        put_used_seq(connection, used)
 
 
 def stored_gaps(connection: sqlite3.Connection) -> Gaps:
