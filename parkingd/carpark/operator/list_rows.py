@@ -64,8 +64,8 @@ class RowImport:
         reason = REASON_UNBLOCKED if lifts_block else REASON_ENTRY_REMOVED
         given = [Row(it.ticket, it.keeps, it.merges, regroups=True) for it in rows if not it.change]
         try:
-            for row in given:  # An exact entry may come from an export, and keeps its end.
-                write.check_end(key, row.ticket.until_ms)
+            for row in (it for it in rows if it.change != DROP):
+                write.check_end(key, row.until_ms)
             entries = _exchanged(before, rows, write.now_ms)
             entries = ticket_changes.imported(entries, given, write.now_ms)
             if not write.change(key, entries, reason):

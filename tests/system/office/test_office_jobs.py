@@ -123,8 +123,6 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
     renewal.write_text(f"Plate,Valid from,Valid until\nQZNZ7197,{first},{end}\n")
     with attended_lot(tmp_path) as lot, Desk() as desk:
         lot.last.read("set", "admit", "known")
-        lot.last.read("track", "QZNZ7197", 1, "--time", f"{yesterday}T08:00")
-        lot.last.read("exit", "QZNZ7197", 2, "--time", f"{yesterday}T14:00")
         desk.look_like(1440, 900)
         lot.sign_in(desk, "day-desk", "attendant")
         desk.click("Known plates")
@@ -140,6 +138,9 @@ def test_a_ticket_is_imported_renewed_misread_and_found_in_the_past(tmp_path: Pa
             desk.until("!document.querySelector('dialog')", "the import is done")
             desk.sees(listed, "main")
 
+        lot.last.wait_for("synced")
+        lot.last.read("track", "QZNZ7197", 1, "--time", f"{yesterday}T08:00")
+        lot.last.read("exit", "QZNZ7197", 2, "--time", f"{yesterday}T14:00")
         lot.arrive("QZNZ7I97", 1)
         desk.until("document.title.includes('QZNZ7I97')", "the title names the driver")
         desk.click("Waiting: QZNZ7I97")

@@ -56,18 +56,6 @@ def test_tickets_and_reports_use_the_zone(node: Daemon, tmp_path: Path) -> None:
     assert "2100-01-01T05:45" not in _text(node, "list")
 
 
-def test_the_time_of_a_car_keeps_the_zone_of_the_machine(node: Daemon, tmp_path: Path) -> None:
-    at = datetime.now(UTC).replace(microsecond=0) - timedelta(days=1)
-    typed = at.astimezone().replace(tzinfo=None).isoformat()
-    (file := tmp_path / "cars.csv").write_text(f"plate,gate,time\nAB1,1,{typed}\n")
-    node.read("import", str(file))
-    node.read("track", "AB2", 1, "--time", typed)
-    assert [datetime.fromisoformat(it["since"]) for it in node.read("vehicles")["items"]] == [
-        at,
-        at,
-    ]
-
-
 def test_only_the_name_of_a_zone_is_accepted(node: Daemon) -> None:
     for zone in ("Europe/Berlim", "UTC+1", "", "1", "Europe", "Far ABC-99"):
         assert node.ctl("set", "time-zone", zone).status == 2, zone

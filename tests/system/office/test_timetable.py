@@ -241,22 +241,30 @@ def test_saturday_gets_its_own_hours_and_the_weekdays_stay(site: Site) -> None:
     desk.sees("Gate 1\nOpen Sat 09:00-14:00")
 
 
-def test_each_form_warns_of_hours_that_were_probably_meant_for_the_afternoon(site: Site) -> None:
+def test_each_form_refuses_hours_that_were_probably_meant_for_the_afternoon(site: Site) -> None:
     desk = site.desk
     site.sign_in("operator")
     enter(desk, "Known plates", "Add a plate", plate="ABC123")
     desk.evaluate("document.querySelector('dialog details').open = true")
     pick(desk, until="2569-11-15")
-    save(desk, hours="9-5")
-    desk.sees("The hours 9-5 run until the next day. If that is meant, write 09:00-05:00.")
-    desk.sees("An end is over 100 years ahead: 2569-11-16 00:00.")
+    enter(desk, hours="9-5")
+    desk.click("Save")
+    desk.sees("Write 09:00-17:00 for the same day, or 09:00-05:00 for the next day.", "dialog")
+    enter(desk, hours="9-17")
+    desk.click("Save")
+    desk.sees("An end is over 100 years ahead: 2569-11-16 00:00.", "dialog")
+    desk.click("Cancel")
+    assert site.node.read("list")["items"] == []
 
     desk.go_to("settings")
-    save(desk, "Add hours", hours="8-6")
-    desk.sees("For the same day, write 08:00-18:00.")
+    enter(desk, "Add hours", hours="8-6")
+    desk.click("Save")
+    desk.sees("Write 08:00-18:00 for the same day", "dialog")
+    save(desk, hours="8-18")
     enter(desk, "Change: Who may", "Everybody at certain hours", days="Mon-Fri", hours="7-19")
-    save(desk, "Add other days", days2="Sat", hours2="9-2")
-    desk.sees("For the same day, write 09:00-14:00.")
+    enter(desk, "Add other days", days2="Sat", hours2="9-2")
+    desk.click("Save")
+    desk.sees("Write 09:00-14:00 for the same day", "dialog")
 
 
 def test_a_holiday_is_entered_ahead_and_outlasts_a_hold(site: Site) -> None:

@@ -174,11 +174,11 @@ def test_check_config_reports_a_valid_configuration_and_writes_nothing(
 def test_check_config_warns_on_standard_error(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
-    monkeypatch.setenv("PARKINGD_SPACE", "1")
+    monkeypatch.setenv("PARKINGD_IMAGE", "1")
     assert main(["--check-config", "--cookie", "hunter2"]) == 0
     said = capsys.readouterr()
     assert said.out == "configuration is valid\n"
-    assert "did you mean PARKINGD_SPACES?" in said.err
+    assert "PARKINGD_IMAGE is not a parkingd variable" in said.err
     assert "--cookie-file" in said.err
     assert "hunter2" not in said.err
 

@@ -1,9 +1,11 @@
 """Hours such as 9-5, and an end in a distant century, are refused at every entrance."""
 
 from datetime import UTC, datetime
+from unittest.mock import patch
 
 import pytest
 
+from parkingd.carpark.operator.list_writes import ListWrite
 from parkingd.carpark.routing.import_steps import PART_ROWS
 from parkingd.core.events.improbable_terms import (
     is_improbable_end,
@@ -124,12 +126,14 @@ def test_an_import_refuses_such_a_flag(node, tmp_path, flag):
 
 
 def test_a_stored_far_end_survives_an_edit_an_import_and_an_export(node, tmp_path):
-    node.http("list_rows", rows=[{"plate": "AB1", "until": FAR, "change": "add"}])
+    row = {"plate": "AB1", "until": FAR, "change": "add"}
+    assert node.http("list_rows", rows=[row])["failed"]  # The office's form sends such a row.
+    with patch.object(ListWrite, "check_end"):  # An earlier release has stored it.
+        node.http("list_rows", rows=[row])
     assert node.http("list_add", plate="AB1", until=FAR, reason="key 12")["created"]
     (file := tmp_path / "list.csv").write_text("plate,holder\nAB1,Example Ltd\n")
     assert node.ctl("list", "import", file)["accepted"] == 1
     file.write_text(node.run("list", "export")[1])
-    node.ctl("list", "remove", "AB1")
-    assert node.ctl("list", "import", file)["accepted"] == 1
+    assert node.ctl("list", "import", file)["failed"] == []
     (entry,) = node.http("list")["items"]
     assert (entry["until"][:4], entry["holder"]) == ("2569", "Example Ltd")

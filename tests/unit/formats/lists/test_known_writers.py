@@ -56,11 +56,8 @@ def test_a_heading_blocks_the_rows_below_it_for_their_dates(desk):
     assert desk.entries() == "block ..5"
 
 
-def test_only_an_export_may_have_an_end_far_ahead(desk):
+def test_a_row_with_an_end_far_ahead_fails(desk):
     assert desk.load("plate,until\nKA314,2570-12-31")[0] == 1
-    desk.do("add --until 2090-12-30T12:00Z")
-    assert desk.load(desk.export().text.replace("2090-", "2570-"))[0] == 0
-    assert "2570-12-30" in desk.export().text
 
 
 def test_an_ignored_row_whose_plate_stays_valid_is_named(desk):
