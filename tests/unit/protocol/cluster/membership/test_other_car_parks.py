@@ -12,7 +12,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcomes import Failure
 from parkingd.protocol.cluster.membership.other_car_parks import PERMISSION_MS
 from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
-from parkingd.protocol.wire.messages import Pull, PullReply
+from parkingd.protocol.wire.messages import Delta, Pull, PullReply
 from tests.support.scripted import Stage
 from tests.support.watching import serves, warns
 
@@ -141,3 +141,14 @@ def test_a_node_that_reaches_both_joins_one_and_connects_nothing(has_cars):
     other.observe(MergePermitted(c.address))
     stage.pass_ms(15_000)
     assert cars(a) == cars(b) == cars(c) >= {"CAR1", "CAR2"}
+
+
+def test_two_blank_nodes_that_await_the_same_record_accept_each_other():
+    stage = Stage()
+    founded(stage, "a", 1, "token")
+    stage.holds = (Pull, PullReply, Delta)
+    b, c = (stage.box(name, id_).start(knows=["a"]) for name, id_ in (("b", 2), ("c", 3)))
+    stage.pass_ms(1_000)
+    b.observe(Candidate(c.address, "static", "c"))
+    stage.pass_ms(1_000)
+    assert (members(b), is_apart(b), is_apart(c)) == ({"a", "c"}, False, False)
