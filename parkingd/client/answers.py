@@ -53,7 +53,7 @@ class ListAnswer[T](Answer):
         return self.items[place]
 
 
-# --- generated from parkingd.protocol.api.outcomes by python -m tools.docs: do not edit
+# --- generated from parkingd.carpark.api.outcomes by python -m tools.docs: do not edit
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

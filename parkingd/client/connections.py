@@ -19,6 +19,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final
 
+from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial
 from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
@@ -34,7 +35,6 @@ from parkingd.client.errors import Error, NoAnswer, Refused
 from parkingd.client.operations.conventions import SAID, UNCERTAIN, may_have
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import await_end
 

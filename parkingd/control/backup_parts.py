@@ -13,10 +13,10 @@ from collections.abc import Callable
 from queue import Empty, SimpleQueue
 from typing import BinaryIO, Final
 
+from parkingd.carpark.api.commands import Backup
 from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import Backup
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 
 PART_BYTES: Final = 128 * 1024
 IDLE_S: Final = 120.0

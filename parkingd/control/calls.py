@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from queue import Empty, SimpleQueue
 from typing import Any, Final, NamedTuple
 
+from parkingd.carpark.api.commands import ACTOR, JOURNAL_WAIT_S_MAX, VERBS, Command, Direct
 from parkingd.client.control.client import (
     CODE_USAGE,
     GRACE_S,
@@ -35,8 +36,7 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import Reply, Request
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.commands import ACTOR, JOURNAL_WAIT_S_MAX, VERBS, Command, Direct
-from parkingd.protocol.api.outcomes import Outcome
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.system.clock import boot_ms
 
 ANSWER_S: Final = 5.0

@@ -8,18 +8,7 @@ from pathlib import Path
 from typing import assert_never
 
 from parkingd import __version__
-from parkingd.control.backup_parts import BackupParts
-from parkingd.control.group_report import serve_group_report
-from parkingd.control.isolation import IsolationSwitch
-from parkingd.control.office_verbs import OfficeVerbs
-from parkingd.control.server import ControlServer
-from parkingd.errors import StorageError
-from parkingd.formats.cameras.reader import CameraReader
-from parkingd.formats.cameras.trial import trial
-from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.peers.discovery.search import JOINED_MAX, Search
-from parkingd.peers.secrets.invitation import Invitation
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Backup,
     Direct,
     Invite,
@@ -34,8 +23,19 @@ from parkingd.protocol.api.commands import (
     TryCamera,
     Version,
 )
+from parkingd.control.backup_parts import BackupParts
+from parkingd.control.group_report import serve_group_report
+from parkingd.control.isolation import IsolationSwitch
+from parkingd.control.office_verbs import OfficeVerbs
+from parkingd.control.server import ControlServer
+from parkingd.errors import StorageError
+from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.cameras.trial import trial
+from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.peers.discovery.search import JOINED_MAX, Search
+from parkingd.peers.secrets.invitation import Invitation
 from parkingd.protocol.api.facts import ActionTaken, Fact
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.past import ReadPast
 from parkingd.protocol.wire.messages import WIRE_VERSION, Address
 from parkingd.storage.current_store import CurrentStore

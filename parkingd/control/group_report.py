@@ -2,12 +2,12 @@
 
 from datetime import datetime, tzinfo
 
+from parkingd.carpark.api.commands import ReadGroupReport
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.steps import run_in_steps
 from parkingd.formats.documents.car_events import HOUR_MS
 from parkingd.formats.documents.document_values import Document, midnight_ms, rfc3339
-from parkingd.protocol.api.commands import ReadGroupReport
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values import past as values
 from parkingd.storage.history.journal import ReplySink
 from parkingd.storage.past_reader import PastReader

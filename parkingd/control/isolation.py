@@ -9,11 +9,11 @@ from dataclasses import replace
 from math import ceil
 from typing import Final
 
+from parkingd.carpark.api.outcomes import Isolation, Status, Verdict
+from parkingd.carpark.api.verdict import CRITICAL, OK, WAITING
 from parkingd.peers.transport.transport import Transport
 from parkingd.protocol.api.facts import Fact, MachineNotice
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Isolation, Status, Verdict
-from parkingd.protocol.api.verdict import CRITICAL, OK, WAITING
 
 _CONSEQUENCES: Final = frozenset(
     kind.code

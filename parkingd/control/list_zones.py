@@ -4,12 +4,12 @@ import os
 from dataclasses import replace
 from functools import cache, partial
 
+from parkingd.carpark.api.commands import ListPlate, ListPlates, SetRule, SetTimetable
+from parkingd.carpark.api.list_arguments import ListRow
 from parkingd.core.lot.registers import TIME_ZONE
 from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import NO_ZONE, NamedZones
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import ListPlate, ListPlates, SetRule, SetTimetable
-from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.system.time_zones import stored_zone
 
 WithZone = ListPlate | ListPlates | SetRule | SetTimetable

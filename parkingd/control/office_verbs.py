@@ -9,6 +9,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
+from parkingd.carpark.api.commands import SearchPlates
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.pictures import Pictures
 from parkingd.control.steps import run_in_steps
@@ -16,7 +17,6 @@ from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.errors import StorageError
 from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import Document, midnight_ms
-from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.values import past as values
 from parkingd.storage.current_store import CurrentStore

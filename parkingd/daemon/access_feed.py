@@ -6,11 +6,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
+from parkingd.carpark.api import access_commands as commands
+from parkingd.carpark.api.commands import Command
 from parkingd.core.lot.access import ID_BYTES, NO_ACCESS, Access, id_of
 from parkingd.errors import UsageError
 from parkingd.peers.secrets.token_file import parse_tokens
-from parkingd.protocol.api import access_commands as commands
-from parkingd.protocol.api.commands import Command
 from parkingd.web.api.tokens import Tokens
 
 TOKEN_LENGTH: Final = 16

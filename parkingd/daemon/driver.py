@@ -7,6 +7,7 @@ small request.
 
 import asyncio
 
+from parkingd.carpark.api.commands import ReadStatus
 from parkingd.control.server import ControlServer
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.execution import MANAGER_HANDLE, EffectExecutor
@@ -14,7 +15,6 @@ from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
 from parkingd.node.node import Node
-from parkingd.protocol.api.commands import ReadStatus
 from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.messages import Delta, Message, Sender

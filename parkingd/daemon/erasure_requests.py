@@ -7,11 +7,12 @@ recorded the erasure, its reply is withheld until the store has removed the plat
 from collections.abc import Callable
 from typing import Final
 
+from parkingd.carpark.api.commands import ForgetPlate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.operator.erasure import with_journal
 from parkingd.core.plates.normalization import normalise_plate
-from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.api.outcomes import Change, Outcome
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import read_now
 

@@ -4,6 +4,7 @@ import logging
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Final, assert_never
 
+from parkingd.carpark.api.outcomes import Status
 from parkingd.control.server import ControlServer
 from parkingd.daemon.erasure_requests import ErasureRequests
 from parkingd.errors import OversizeError
@@ -20,7 +21,6 @@ from parkingd.protocol.api.effects import (
     Send,
     Subscribe,
 )
-from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire.messages import Address, Message
 from parkingd.storage.current_store import CurrentStore

@@ -26,7 +26,7 @@ from parkingd.config import Config
 from parkingd.control.server import ControlServer
 from parkingd.daemon.shutdown import Shutdown
 from parkingd.errors import LocalError
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.system.clock import read_now
 from parkingd.system.descriptors import raise_descriptor_limit
 from parkingd.system.mounts import missing_mount

@@ -3,6 +3,17 @@
 import asyncio
 from collections.abc import Callable
 
+from parkingd.carpark.api.access_commands import AccessCommand
+from parkingd.carpark.api.commands import (
+    ApplyDevices,
+    Command,
+    Direct,
+    ForgetPlate,
+    Leave,
+    ReadStatus,
+    Track,
+)
+from parkingd.carpark.api.notify_commands import AddRecipient
 from parkingd.config import Config
 from parkingd.control.server import ControlServer
 from parkingd.core.time.ids import Now
@@ -15,19 +26,8 @@ from parkingd.devices.feed import DeviceFeed
 from parkingd.devices.notifications.service import NotificationService
 from parkingd.errors import UsageError
 from parkingd.peers.transport.counters import Counters
-from parkingd.protocol.api.access_commands import AccessCommand
-from parkingd.protocol.api.commands import (
-    ApplyDevices,
-    Command,
-    Direct,
-    ForgetPlate,
-    Leave,
-    ReadStatus,
-    Track,
-)
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.api.notify_commands import AddRecipient
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.system.clock import read_now
 from parkingd.system.request_errors import fail_request
 from parkingd.system.sdnotify import ServiceManager

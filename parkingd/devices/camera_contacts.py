@@ -2,6 +2,7 @@
 
 from typing import Final
 
+from parkingd.carpark.api.reading_warnings import WARNING_NOTHING_RECORDED
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble
 from parkingd.core.remarks import code_of
 from parkingd.formats.cameras.reader import CameraReader
@@ -9,8 +10,7 @@ from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, Pass
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact
-from parkingd.protocol.api.outcomes import ErrorCode
-from parkingd.protocol.api.reading_warnings import WARNING_NOTHING_RECORDED
+from parkingd.protocol.api.outcome import ErrorCode
 
 _NO_REFUSALS: Final = (
     ErrorCode.TIMED_OUT,

@@ -8,13 +8,13 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
+from parkingd.carpark.api.commands import ApplyDevices, DeviceTables
 from parkingd.core.lot.devices import NO_DEVICES, CameraPlace, Devices, Endpoint, Recipient
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.devices.file import read_file
 from parkingd.errors import ConfigError, UsageError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.peers.secrets.sealing import Sealer
-from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured, Fact, MachineWarnings
 from parkingd.protocol.api.node_warnings import WarningKind

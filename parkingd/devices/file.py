@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, Final
 
+from parkingd.carpark.api.commands import DeviceTables
 from parkingd.core.lot.device_tables import (
     CAMERAS,
     GATES,
@@ -24,7 +25,6 @@ from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
 from parkingd.formats.cameras.tables import read_replicated_camera
 from parkingd.formats.toml_reader import read_toml
-from parkingd.protocol.api.commands import DeviceTables
 
 PASSWORD_LENGTH_MAX: Final = 2_048
 MANUAL_REGISTERS: Final = range(40_001, 50_000)

@@ -10,11 +10,11 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
+from parkingd.carpark.api.arguments import past_cursor
+from parkingd.carpark.api.commands import LINES_MAX, ReadCounts
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.api.arguments import past_cursor
-from parkingd.protocol.api.commands import LINES_MAX, ReadCounts
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.lines import LineFilter, Occurrence
 from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadGroupUsage, ReadPast
 from parkingd.storage.current_store import CurrentStore

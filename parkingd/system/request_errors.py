@@ -7,7 +7,7 @@ import logging
 import traceback
 from typing import Final
 
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 
 INTERNAL_ERROR: Final = Failure(
     ErrorCode.INTERNAL_ERROR,

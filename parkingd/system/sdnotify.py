@@ -17,7 +17,7 @@ import socket
 from collections.abc import Mapping
 from typing import Final
 
-from parkingd.protocol.api.outcomes import Status
+from parkingd.carpark.api.outcomes import Status
 from parkingd.protocol.members import MemberState
 
 SOCKET_VARIABLE: Final = "NOTIFY_SOCKET"

@@ -15,7 +15,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 import parkingd
-from parkingd.protocol.api.commands import ROLES
+from parkingd.carpark.api.commands import ROLES
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX, IMPORT_ROWS_MAX
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.body_limits import BODY_BYTES_MAX, body_bytes_max

@@ -6,11 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial
 
+from parkingd.carpark.api import commands, outcomes
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import replica_hex
-from parkingd.protocol.api import commands, outcomes
 from parkingd.protocol.api.effects import Reply
+from parkingd.protocol.api.outcome import Failure
 from tests.sim.engine.cluster import Cluster
 from tests.sim.engine.machine import Machine
 from tests.sim.engine.trace import Trace
@@ -256,7 +257,7 @@ class Run:
     def _forget_at(self, asked: Machine, name: str) -> None:
         def answered(machine: Machine, reply: Reply) -> None:
             outcome = reply.outcome
-            refused = isinstance(outcome, outcomes.Failure)
+            refused = isinstance(outcome, Failure)
             self.forgotten[name] = f"{outcome}" if refused else "forgotten"
 
         self.cluster.submit(asked, commands.ForgetMember(name), COMMAND_WAIT_MS, answered)

@@ -23,13 +23,7 @@ from functools import partial
 from itertools import count
 from typing import Final
 
-from parkingd.carpark.routing.exit_queue import CLOCK_WAIT_MS
-from parkingd.core.events.kinds import FLAG_REDATED, Body, Enter, Exit, Listing, Removal, Setting
-from parkingd.core.lot.agreed_log import AGREED, EMPTY
-from parkingd.core.lot.registers import STRONG
-from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     ListPlates,
@@ -39,11 +33,18 @@ from parkingd.protocol.api.commands import (
     SetRule,
     Where,
 )
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Decision, Lot, Vehicle
+from parkingd.carpark.api.outcomes import Exit as ExitTold
+from parkingd.carpark.routing.exit_queue import CLOCK_WAIT_MS
+from parkingd.core.events.kinds import FLAG_REDATED, Body, Enter, Exit, Listing, Removal, Setting
+from parkingd.core.lot.agreed_log import AGREED, EMPTY
+from parkingd.core.lot.registers import STRONG
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import ConsultFailed
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Decision, Failure, Lot, Outcome, Vehicle
-from parkingd.protocol.api.outcomes import Exit as ExitTold
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.wire.codec import unpack_event_untrusted

@@ -3,7 +3,7 @@
 import pytest
 
 from parkingd.protocol.api.effects import Persist, Reply
-from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.lines import Occurrence
 from tests.sim.compare import report
 from tests.sim.engine.digest import PARTS, Digest

@@ -6,12 +6,12 @@ import sys
 
 import pytest
 
+from parkingd.carpark.api.commands import RecordExit, Track
+from parkingd.carpark.api.outcomes import Entry
 from parkingd.core.events.kinds import Body, Correction, Enter, Event, Exit, Join, Removal, Seal
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import dot_cause
-from parkingd.protocol.api.commands import RecordExit, Track
 from parkingd.protocol.api.effects import Effects, Publish, Reply
-from parkingd.protocol.api.outcomes import Entry
 from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 from parkingd.protocol.wire.messages import Delta, Heartbeat

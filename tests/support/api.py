@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from parkingd.protocol.api.commands import ROLES
+from parkingd.carpark.api.commands import ROLES
 from tests.support.harness import Cluster, Daemon
 from tests.support.http import Connection
 

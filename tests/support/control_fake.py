@@ -6,12 +6,8 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from parkingd.control.server import ControlServer
-from parkingd.core.lot.gates import FencingToken
-from parkingd.core.lot.groups import GroupRow, LimitRow
-from parkingd.core.lot.levels import OLDEST_READER
-from parkingd.protocol.api import notify_commands as notify
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api import notify_commands as notify
+from parkingd.carpark.api.commands import (
     ApplyDevices,
     AskToEnter,
     Backup,
@@ -65,11 +61,9 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.outcomes import (
     CameraList,
     CameraRow,
-    CandidateList,
-    CandidateRow,
     Change,
     ConditionState,
     ConflictList,
@@ -80,23 +74,18 @@ from parkingd.protocol.api.outcomes import (
     DeviceList,
     DeviceRow,
     DeviceTable,
-    Digest,
-    DigestGroup,
     EndpointList,
     EndpointRow,
     Entry,
     Exit,
-    Failure,
     GateList,
     GateRow,
     ImportResult,
     Isolation,
-    Left,
     LogPage,
     Lot,
     MemberList,
     MemberRow,
-    Outcome,
     PlateList,
     RecipientList,
     RecipientRow,
@@ -113,7 +102,19 @@ from parkingd.protocol.api.outcomes import (
     VersionNodes,
     Wait,
 )
-from parkingd.protocol.api.replica_outcomes import Delivery, ReplicaList, ReplicaRow, Retained
+from parkingd.carpark.api.replica_outcomes import Delivery, ReplicaList, ReplicaRow, Retained
+from parkingd.control.server import ControlServer
+from parkingd.core.lot.gates import FencingToken
+from parkingd.core.lot.groups import GroupRow, LimitRow
+from parkingd.core.lot.levels import OLDEST_READER
+from parkingd.protocol.api.cluster_outcomes import (
+    CandidateList,
+    CandidateRow,
+    Digest,
+    DigestGroup,
+    Left,
+)
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.polling import TIMEOUT_S

@@ -1,10 +1,11 @@
 """Two scripted nodes that live through days. Cars come in at the first, and leave at the second."""
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices, ReadLot, RecordExit
+from parkingd.carpark.api.outcomes import DeviceChangeList, Exit, Lot
 from parkingd.devices.file import read_file
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices, ReadLot, RecordExit
-from parkingd.protocol.api.outcomes import DeviceChangeList, Exit, Failure, Lot
+from parkingd.protocol.api.outcome import Failure
 
 ENTRANCE = '[gates.1]\ndirection = "in"\nplates = { format = "hikvision" }\n'
 BOTH_WAYS = ENTRANCE + '[gates.2]\ndirection = "out"\nplates = { format = "hikvision" }\n'

@@ -9,6 +9,8 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from random import Random
 
+from parkingd.carpark.api.commands import RecordExit, SetLot, Track
+from parkingd.carpark.api.outcomes import Change, Entry, Exit
 from parkingd.carpark.operator.lot_settings import LotSettings
 from parkingd.carpark.readings.late_readings import LateReadings
 from parkingd.carpark.readings.recording import Recording
@@ -18,10 +20,8 @@ from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId
-from parkingd.protocol.api.commands import RecordExit, SetLot, Track
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.facts import DiscoveryReady
-from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.cluster.lifecycle.founding import Founding
 from parkingd.protocol.cluster.lifecycle.merging import LotMerge

@@ -1,7 +1,7 @@
 """Two scripted nodes of a car park in which a group has a limit."""
 
-from parkingd.protocol.api.commands import ReadLot
-from parkingd.protocol.api.outcomes import Lot
+from parkingd.carpark.api.commands import ReadLot
+from parkingd.carpark.api.outcomes import Lot
 from tests.support.counted_lot import PLATES, CountedLot
 from tests.support.ruled_lots import put
 from tests.support.scripted import Stage

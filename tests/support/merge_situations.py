@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from itertools import combinations
 
+from parkingd.carpark.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
-from parkingd.protocol.api.commands import SetMode, SetSpaces, SetThreshold
 from parkingd.protocol.api.node_warnings import Value
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle
 

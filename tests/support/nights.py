@@ -5,7 +5,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from parkingd.protocol.api.commands import Leave
+from parkingd.carpark.api.commands import Leave
 from parkingd.protocol.api.effects import Persist
 from parkingd.storage.state.database import Database
 from tests.support.scripted import Box

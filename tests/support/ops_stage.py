@@ -9,11 +9,11 @@ from contextlib import contextmanager
 from itertools import count
 from types import SimpleNamespace
 
+from parkingd.carpark.api.commands import ReadCounts, ReadJournal
 from parkingd.core.time.ids import Now
 from parkingd.peers.transport.counters import Counters
-from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.effects import Effects
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Address, Message, Sender
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.http.messages import Request, Response

@@ -1,6 +1,6 @@
 """Every sentence that names another car's plate."""
 
-from parkingd.protocol.api import other_plates as said
+from parkingd.carpark.api import other_plates as said
 
 OWN, OTHER = "AB123", "QX71"
 SENTENCES = {

@@ -1,4 +1,4 @@
-"""Named indexes into the rows of answers, which are plain tuples: see `protocol.api.outcomes`."""
+"""Named indexes into the rows of answers, which are plain tuples: see `carpark.api.outcomes`."""
 
 # VehicleRow and UnmatchedRow. A ListedRow also begins with its plate.
 ROW_PLATE, ROW_TIME, ROW_GATE, ROW_NODE = range(4)

@@ -1,19 +1,14 @@
 """Scripted lots with rules for known plates."""
 
-from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.formats.documents.disclosure import without_other_plates
-from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ListPlate,
     SetRule,
 )
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Decision,
-    Entry,
-    Exit,
-)
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
+from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.formats.documents.disclosure import without_other_plates
+from parkingd.formats.documents.documents import to_document
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, decision, serves, wait_until
 

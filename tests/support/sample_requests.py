@@ -2,13 +2,9 @@
 
 from random import Random
 
-from parkingd.core.cars.tickets import KNOWN_FIELDS
-from parkingd.core.events.terms import Terms
-from parkingd.core.lot.devices import Recipient
-from parkingd.core.lot.gates import FencingToken
-from parkingd.protocol.api import access_commands as access
-from parkingd.protocol.api import notify_commands as notify
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api import access_commands as access
+from parkingd.carpark.api import notify_commands as notify
+from parkingd.carpark.api.commands import (
     ApplyDevices,
     AskToEnter,
     BackOut,
@@ -61,7 +57,11 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
-from parkingd.protocol.api.list_arguments import Condition, ImportRow, ListRow
+from parkingd.carpark.api.list_arguments import Condition, ImportRow, ListRow
+from parkingd.core.cars.tickets import KNOWN_FIELDS
+from parkingd.core.events.terms import Terms
+from parkingd.core.lot.devices import Recipient
+from parkingd.core.lot.gates import FencingToken
 from parkingd.protocol.wire.messages import Passage
 
 ID = bytes(range(16))

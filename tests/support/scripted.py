@@ -16,9 +16,10 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import ClassVar
 
+from parkingd.carpark.api.commands import Command, RecordExit, Track
+from parkingd.carpark.api.outcomes import Entry, Exit
 from parkingd.core.time.ids import Dot, Now, ReplicaId
 from parkingd.node.node import Node
-from parkingd.protocol.api.commands import Command, RecordExit, Track
 from parkingd.protocol.api.effects import (
     Consult,
     DeviceOrder,
@@ -40,7 +41,7 @@ from parkingd.protocol.api.facts import (
     Fact,
     LinkFailure,
 )
-from parkingd.protocol.api.outcomes import Entry, Exit, Outcome
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec

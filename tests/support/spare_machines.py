@@ -1,8 +1,8 @@
 """Scripted machines that found a lot of their own, and are then plugged into a car park."""
 
-from parkingd.protocol.api.commands import Command
+from parkingd.carpark.api.commands import Command
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.api.facts import Candidate
-from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box, Stage
 
 

@@ -1,7 +1,7 @@
 """Steps that the scripted tests of several parts of the node share."""
 
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.protocol.api.facts import ConsultFailed
-from parkingd.protocol.api.outcomes import Decision
 from tests.support.scripted import Box, Stage
 from tests.support.twins import twin_hello
 from tests.support.watching import ask_in, decision, serves, wait_until

@@ -1,12 +1,12 @@
 """Writes and reads the ticket of one plate at a scripted node. Days count from today."""
 
-from parkingd.core.cars.key_entries import ticket_of
-from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import (
     ReadList,
 )
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.outcomes import Change
+from parkingd.core.cars.key_entries import ticket_of
+from parkingd.formats.documents.documents import to_document
 
 DAY = 86_400_000
 PLATE = "KA314"

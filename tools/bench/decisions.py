@@ -9,10 +9,10 @@ from collections.abc import Callable
 from itertools import batched
 from typing import Final
 
+from parkingd.carpark.api.commands import ListPlate, ListPlates
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change, ImportResult
 from parkingd.core.events.terms import Terms
-from parkingd.protocol.api.commands import ListPlate, ListPlates
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Change, ImportResult
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX, LISTED_MAX
 from tests.support.ruled_lots import enter, lot_with
 from tests.support.scripted import Box

@@ -12,20 +12,21 @@ import textwrap
 from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
+from parkingd.carpark.api import document_shapes, outcomes
 from parkingd.core.lot.gates import FencingToken
 from parkingd.formats.documents.document_values import SPARSE_COLUMNS
 from parkingd.formats.documents.documents import form_or_type, json_fields
-from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
+from parkingd.protocol.api.outcome import Failure
 
 BEGIN: Final = (
-    "# --- generated from parkingd.protocol.api.outcomes by python -m tools.docs: do not edit\n"
+    "# --- generated from parkingd.carpark.api.outcomes by python -m tools.docs: do not edit\n"
 )
 END: Final = "# --- end of the generated classes\n"
 
 
 _ANSWERS: Final = (
-    *get_args(outcomes.Outcome),
+    *outcomes.OUTCOMES,
     document_shapes.Join,
     document_shapes.Version,
     document_shapes.Report,
@@ -36,7 +37,7 @@ _ANSWERS: Final = (
     document_shapes.SearchResult,
 )
 
-_WITHOUT_CLASS: Final = (outcomes.LogPage, outcomes.Failure)
+_WITHOUT_CLASS: Final = (outcomes.LogPage, Failure)
 """Programs get `Event` objects and exceptions instead."""
 
 _CLASS_NAMES: Final = {

@@ -15,7 +15,7 @@ from pathlib import Path
 from parkingd import __version__
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.outcomes import Failure, Outcome
+from parkingd.protocol.api.outcome import Failure, Outcome
 from tests.support.control_fake import FakeNode
 from tests.support.rows import ROW_PLATE
 from tests.support.sample_requests import GOOD

@@ -6,6 +6,7 @@ The page cannot request them, because it may talk to a node of the previous rele
 import json
 from collections.abc import Mapping
 
+from parkingd.carpark.api.arguments import REASON
 from parkingd.core.events.terms import HOLDER_LENGTH_MAX
 from parkingd.core.lot.access import ACCOUNT_ROLES, ROLES
 from parkingd.core.lot.device_tables import GATE_KEYS
@@ -15,7 +16,6 @@ from parkingd.core.lot.relay_tables import HTTP_KEYS
 from parkingd.formats.cameras.formats import FORMATS, Format
 from parkingd.formats.cameras.paths import shown
 from parkingd.formats.lists.choices import DATE_ORDERS, KNOWN_PLATES
-from parkingd.protocol.api.arguments import REASON
 from parkingd.web.office import passwords
 
 _HEADER = """\

@@ -1,7 +1,7 @@
 """The reference of verbs, generated from their table."""
 
-from parkingd.protocol.api.arguments import Argument, Choice, Number
-from parkingd.protocol.api.commands import VERBS, Verb
+from parkingd.carpark.api.arguments import Argument, Choice, Number
+from parkingd.carpark.api.commands import VERBS, Verb
 from tools.docs.reference import item
 
 _BUNDLES = {

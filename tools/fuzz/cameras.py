@@ -6,13 +6,13 @@ from contextlib import nullcontext
 from typing import Final
 from urllib.parse import quote_from_bytes
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.bodies import BodyReducer, Text
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car
 from parkingd.formats.cameras.tables import read_cameras
-from parkingd.protocol.api.command_parsing import parse_command
 from tests.unit.formats.cameras.samples import NOW_S, SAMPLES
 from tools.fuzz.target import Target, head_and_rest, in_pieces
 

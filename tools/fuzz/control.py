@@ -4,13 +4,13 @@ from collections.abc import Iterable, Iterator
 from contextlib import nullcontext, suppress
 from typing import Final
 
+from parkingd.carpark.api.arguments import Argument, Choice, Number, Text
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import VERBS
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control import control_wire
 from parkingd.formats.control.control_wire import BadRequest, Request
 from parkingd.formats.control.zmtp import CLIENT_HELLO, ZmtpSession, message
-from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from tools.fuzz.target import Target, expanded, head_and_rest, in_pieces
 
@@ -89,6 +89,6 @@ ZMTP: Final = Target(
 FRAME: Final = Target(
     lambda: nullcontext(_run_frame),
     _frame_seeds,
-    ("parkingd.protocol.api.list_arguments._import_row",),
+    ("parkingd.carpark.api.list_arguments._import_row",),
     (b"\x91\xfe1000",),
 )

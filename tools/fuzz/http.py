@@ -20,9 +20,9 @@ from typing import Any, Final
 from unittest.mock import patch
 from urllib.parse import quote_from_bytes, urlencode
 
+from parkingd.carpark.api.commands import ROLES, Verb
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.registry import CameraRegistry
-from parkingd.protocol.api.commands import ROLES, Verb
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.request_arguments import read_arguments

@@ -11,17 +11,10 @@ from typing import assert_never
 
 from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.access.confirmation import CredentialConfirmation
-from parkingd.core.events.kinds import Setting
-from parkingd.core.lot import access
-from parkingd.core.lot.access import Access, Grant, named
-from parkingd.core.time.ids import Now
-from parkingd.protocol.api import access_commands as commands
-from parkingd.protocol.api.commands import VERB_OF_COMMAND
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api import access_commands as commands
+from parkingd.carpark.api.commands import VERB_OF_COMMAND
+from parkingd.carpark.api.outcomes import (
     Change,
-    ErrorCode,
-    Failure,
-    Outcome,
     Revocation,
     Token,
     TokenList,
@@ -30,6 +23,11 @@ from parkingd.protocol.api.outcomes import (
     UserList,
     UserRow,
 )
+from parkingd.core.events.kinds import Setting
+from parkingd.core.lot import access
+from parkingd.core.lot.access import Access, Grant, named
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 
 

@@ -22,10 +22,10 @@ from parkingd.carpark.admission.modes import ModeResult
 from parkingd.carpark.admission.passback import freed_spaces
 from parkingd.carpark.admission.pending import AwaitedAck, PendingEnter
 from parkingd.carpark.admission.quotas import places_to_share
+from parkingd.carpark.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.denials import Denial, kept_for, kept_for_groups
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member

@@ -10,8 +10,8 @@ from enum import Enum
 from typing import Protocol
 
 from parkingd.carpark.admission.pending import PendingEnter
+from parkingd.carpark.api.denials import Denial
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.denials import Denial
 
 
 class ModeResult(Enum):

@@ -10,6 +10,9 @@ exit.
 from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter
+from parkingd.carpark.api import other_plates
+from parkingd.carpark.api.denials import WARNING_MISREAD_EXIT
+from parkingd.carpark.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import causes_for_missed_exit, open_dots
 from parkingd.core.cars.unmatched import likely_exit
@@ -19,9 +22,6 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now, replica_hex
-from parkingd.protocol.api import other_plates
-from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
-from parkingd.protocol.api.reading_warnings import WARNING_MISSED_EXIT
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
 

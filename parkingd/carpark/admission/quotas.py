@@ -9,14 +9,14 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
+from parkingd.carpark.api.denials import Denial
+from parkingd.carpark.api.other_plates import permit_in_use
 from parkingd.core.cars.rights import Rights
 from parkingd.core.events.kinds import Correction, Enter, Event
 from parkingd.core.events.records import Stay
 from parkingd.core.lot.registers import SPACES_MAX
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.state.quotas import CarQueue, Quota, QuotaKind, quotas_of
-from parkingd.protocol.api.denials import Denial
-from parkingd.protocol.api.other_plates import permit_in_use
 from parkingd.protocol.values.lines import PERMIT, USED_BY
 
 QUOTA_DENIALS: Final = (Denial.PERMIT_IN_USE, Denial.GROUP_FULL)

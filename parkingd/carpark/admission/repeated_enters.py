@@ -12,6 +12,14 @@ from typing import NamedTuple
 
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
 from parkingd.carpark.admission.rules import look_up
+from parkingd.carpark.api.denials import Denial
+from parkingd.carpark.api.other_plates import just_read
+from parkingd.carpark.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_PASSAGE_ENDED,
+    WARNING_READ_AGAIN,
+)
 from parkingd.carpark.readings.car_events import passages
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
 from parkingd.carpark.readings.rereads import Rereads
@@ -24,15 +32,7 @@ from parkingd.core.lot.registers import OPEN
 from parkingd.core.plates.normalization import NO_READING, is_unreadable, unreadable_key
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.denials import Denial
-from parkingd.protocol.api.other_plates import just_read
-from parkingd.protocol.api.outcomes import Failure
-from parkingd.protocol.api.reading_warnings import (
-    WARNING_CORRECTED,
-    WARNING_MISSED_EXIT,
-    WARNING_PASSAGE_ENDED,
-    WARNING_READ_AGAIN,
-)
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.context.node_context import NodeContext
 
 

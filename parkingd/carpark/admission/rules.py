@@ -8,13 +8,13 @@ that is held open admits visitors and denied plates, because a raised barrier st
 from parkingd.carpark.admission.passback import already_inside_hint, is_passback
 from parkingd.carpark.admission.pending import PendingEnter, Refusal
 from parkingd.carpark.admission.quotas import quota_refusal
+from parkingd.carpark.api.denials import Denial
 from parkingd.core.cars.rights import Rights, Standing
 from parkingd.core.events.records import Listed, Stay
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.state.lot_state import LotState
-from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.values.lines import CAUSE
 
 

@@ -9,10 +9,10 @@ from parkingd.carpark.admission.modes import ModeResult
 from parkingd.carpark.admission.passback import freed_spaces
 from parkingd.carpark.admission.pending import PendingEnter
 from parkingd.carpark.admission.quotas import is_last_place_drafted
+from parkingd.carpark.api.denials import Denial, kept_for_groups
 from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.denials import Denial, kept_for_groups
 from parkingd.protocol.consensus.rounds import drafted_entries
 from parkingd.protocol.context.node_context import NodeContext
 

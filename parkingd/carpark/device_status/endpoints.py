@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator
 from itertools import count
 from typing import Final
 
+from parkingd.carpark.api.outcomes import EndpointRow
 from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange, by_device
 from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
@@ -20,7 +21,6 @@ from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, certificate_in
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import EndpointRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened

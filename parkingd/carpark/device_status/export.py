@@ -4,10 +4,10 @@ import json
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from parkingd.carpark.api.outcomes import DeviceTable
 from parkingd.core.lot.device_tables import login_table, tables_in, text_of
 from parkingd.core.lot.endpoint_tables import PASSWORD
 from parkingd.core.toml_text import toml_pair
-from parkingd.protocol.api.outcomes import DeviceTable
 
 _HEADER: Final = "# The devices of the car park, for `parkingd-ctl devices apply`."
 _KEPT: Final = "# Its password is not shown. It is kept while kind, host, port and user stay."

@@ -4,9 +4,9 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final
 
+from parkingd.carpark.api.outcomes import CameraRow, DeviceList, DeviceRow, EndpointRow
 from parkingd.core.lot.device_tables import gate_of_camera, place_of_camera
 from parkingd.core.lot.devices import Devices
-from parkingd.protocol.api.outcomes import CameraRow, DeviceList, DeviceRow, EndpointRow
 
 type _State = tuple[str | None, str, str, int | None]
 """The last fields of a `DeviceRow`."""

@@ -7,6 +7,7 @@ has the latest one.
 from collections.abc import Iterator
 from typing import Final
 
+from parkingd.carpark.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings, clock_offset_ms
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import Report, ReportExchange
@@ -16,7 +17,6 @@ from parkingd.core.lot.device_tables import place_of_camera
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.reports import CameraState
 

@@ -13,12 +13,12 @@ number of free spaces changes.
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.outcomes import Lot
 from parkingd.carpark.device_status.endpoints import FAILED, OK, Endpoints, is_login_refused
 from parkingd.core.lot.devices import Display, Relay
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import CheckSign, LightLamp, ShowNumber
 from parkingd.protocol.api.facts import EndpointChecked
-from parkingd.protocol.api.outcomes import Lot
 from parkingd.protocol.context.node_context import NodeContext
 
 WRITER_GATE: Final = 1

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.outcomes import Verdict
 from parkingd.carpark.device_status.machines import Machines
 from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.overview import DeviceOverview
@@ -15,7 +16,6 @@ from parkingd.carpark.health.shared_address import address_risks
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import Verdict
 from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE

@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 from typing import Final
 
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import Approach
 
 SPREAD_MS: Final = 3_000

@@ -9,14 +9,14 @@ ordinary request.
 
 from collections.abc import Sequence
 
+from parkingd.carpark.api.commands import AskToEnter, RecordExit, Track
+from parkingd.carpark.api.other_plates import counted_as
 from parkingd.carpark.readings.car_events.near_matches import counted_key
 from parkingd.carpark.readings.car_events.plate_keys import readable_key
 from parkingd.core.cars.list_matches import similar_blocked
 from parkingd.core.lot.registers import LOOK_ALIKES, OFF
 from parkingd.core.plates.normalization import is_tag, partial_key
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import AskToEnter, RecordExit, Track
-from parkingd.protocol.api.other_plates import counted_as
 from parkingd.protocol.context.node_context import NodeContext
 
 

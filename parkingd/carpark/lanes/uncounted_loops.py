@@ -5,13 +5,14 @@ car without a plate would be admitted. The node that has the client decides that
 loop's report fills no parking space.
 """
 
+from parkingd.carpark.api.commands import AskToEnter, RecordExit, Track
+from parkingd.carpark.api.denials import Denial
+from parkingd.carpark.api.outcomes import Decision, Entry, Exit
+from parkingd.carpark.api.reading_warnings import WARNING_BESIDE_CAMERA
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import NO_READING, UNREADABLE
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import AskToEnter, RecordExit, Track
-from parkingd.protocol.api.denials import Denial
-from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Outcome
-from parkingd.protocol.api.reading_warnings import WARNING_BESIDE_CAMERA
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.context.node_context import NodeContext
 
 

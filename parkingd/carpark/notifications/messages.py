@@ -4,13 +4,13 @@ when, and what to do."""
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.denials import Denial
 from parkingd.carpark.health.openings import failure_text, lane_name
 from parkingd.carpark.notifications.incidents import Alarm, News
 from parkingd.carpark.notifications.waiting_drivers import UNREADABLE
 from parkingd.core.cars.rights import Standing
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.zones import DAY_MS, month_and_day, offset_at
-from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.node_warnings import KINDS
 from parkingd.protocol.wire.reports import WaitingDriver, WarningReport
 

@@ -10,6 +10,8 @@ is cut off may be writing a later table that still uses the password.
 import json
 from collections.abc import Iterator, Mapping
 
+from parkingd.carpark.api.commands import ApplyDevices
+from parkingd.carpark.api.outcomes import DeviceChange, DeviceChangeList
 from parkingd.core.count.rules import loop_errors_add_up
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.chunked_registers import LENGTH_MAX
@@ -32,8 +34,7 @@ from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.core.toml_text import toml_value
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import ApplyDevices
-from parkingd.protocol.api.outcomes import DeviceChange, DeviceChangeList, ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.layout import shortened

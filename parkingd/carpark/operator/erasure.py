@@ -11,6 +11,8 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.access.audit_lines import record_action
+from parkingd.carpark.api.commands import LINES_MAX, ForgetPlate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.operator.list_warnings import naming, other_entries
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.core.cars.plate_list import PlateList
@@ -34,8 +36,7 @@ from parkingd.core.state.erased_spellings import (
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import LINES_MAX, ForgetPlate
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.lines import MOVED_TO, Occurrence
 

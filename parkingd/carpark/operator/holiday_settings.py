@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+from parkingd.carpark.api.commands import SetHolidays
+from parkingd.carpark.api.outcomes import Change, SettingChange
 from parkingd.carpark.operator.mode_settings import extended, is_retry, write_timetable
 from parkingd.core.lot.holidays import DATES_MAX, NO_HOLIDAYS, Holidays
 from parkingd.core.lot.modes import ADMISSION, Modes
@@ -10,8 +12,7 @@ from parkingd.core.lot.timetables import Hold
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import date_text
-from parkingd.protocol.api.commands import SetHolidays
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingChange
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.node_context import NodeContext
 
 

@@ -4,6 +4,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from parkingd.carpark.api.commands import ReadList
+from parkingd.carpark.api.outcomes import ListedRow, Outlook, PlateEntry, PlateList
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.core.cars.key_entries import KeyEntries, ticket_of
 from parkingd.core.cars.rights import decide, next_change
@@ -15,8 +17,7 @@ from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.zones import zone_name
-from parkingd.protocol.api.commands import ReadList
-from parkingd.protocol.api.outcomes import Failure, ListedRow, Outlook, PlateEntry, PlateList
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire import previous_release
 
 PAGE_ENTRIES: Final = 2_000

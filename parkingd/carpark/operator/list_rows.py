@@ -5,6 +5,8 @@ from collections.abc import Sequence
 from itertools import islice
 from typing import Final
 
+from parkingd.carpark.api.list_arguments import ADD, DROP, ListRow
+from parkingd.carpark.api.outcomes import ImportResult, RowFailure, SkippedRows
 from parkingd.carpark.operator.list_warnings import DETAILED_MAX, EXPIRED, naming, without_hours
 from parkingd.carpark.operator.list_writes import ListWrite
 from parkingd.carpark.readings.imports import NOT_A_PLATE
@@ -17,8 +19,6 @@ from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import UNREAD_WORDS, has_several_plates, normalise_plate
 from parkingd.core.remarks import Coded
 from parkingd.core.time.zones import zone_name
-from parkingd.protocol.api.list_arguments import ADD, DROP, ListRow
-from parkingd.protocol.api.outcomes import ImportResult, RowFailure, SkippedRows
 from parkingd.protocol.context.node_context import NodeContext
 
 ENTRY_CHANGED: Final = Coded(

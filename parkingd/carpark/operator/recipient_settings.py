@@ -1,10 +1,11 @@
 """`notify add` and `notify remove`."""
 
+from parkingd.carpark.api.notify_commands import AddRecipient, RemoveRecipient
+from parkingd.carpark.api.outcomes import Change, no_recipient
 from parkingd.carpark.operator.device_settings import erase_unused_passwords, write_text
 from parkingd.core.lot.recipients import NOTIFY, RECIPIENTS_MAX, stored_form
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.notify_commands import AddRecipient, RemoveRecipient
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, no_recipient
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.node_context import NodeContext
 
 

@@ -3,13 +3,14 @@
 from dataclasses import replace
 
 from parkingd.carpark.access.audit_lines import record_action
+from parkingd.carpark.api.commands import AtGate, DismissDriver, PulseGate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import dismissal_key
 from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Dot, Now
-from parkingd.protocol.api.commands import AtGate, DismissDriver, PulseGate
 from parkingd.protocol.api.event_types import DENIED
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.node_context import NodeContext
 
 

@@ -1,5 +1,15 @@
 """The commands by which an operator repairs the list of cars inside: corrections and removals."""
 
+from parkingd.carpark.api.commands import (
+    Correct,
+    CorrectToExit,
+    Remove,
+)
+from parkingd.carpark.api.outcomes import Change, Exit
+from parkingd.carpark.api.reading_warnings import (
+    WARNING_LEFT_LATER,
+    WARNING_UNMATCHED,
+)
 from parkingd.carpark.readings.car_events import hand_counts
 from parkingd.carpark.readings.car_events.entries import (
     causes_for_missed_exit,
@@ -44,22 +54,7 @@ from parkingd.core.time.ids import (
     Now,
     replica_hex,
 )
-from parkingd.protocol.api.commands import (
-    Correct,
-    CorrectToExit,
-    Remove,
-)
-from parkingd.protocol.api.outcomes import (
-    Change,
-    ErrorCode,
-    Exit,
-    Failure,
-    Outcome,
-)
-from parkingd.protocol.api.reading_warnings import (
-    WARNING_LEFT_LATER,
-    WARNING_UNMATCHED,
-)
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
 

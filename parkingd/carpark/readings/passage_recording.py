@@ -3,6 +3,16 @@
 from dataclasses import replace
 from typing import Final
 
+from parkingd.carpark.api.commands import BackOut, Reading, RecordExit, Track
+from parkingd.carpark.api.other_plates import same_holder
+from parkingd.carpark.api.outcomes import Change, Entry, Exit
+from parkingd.carpark.api.reading_warnings import (
+    WARNING_CORRECTED,
+    WARNING_MISSED_EXIT,
+    WARNING_NOTHING_RECORDED,
+    WARNING_READ_AGAIN,
+    WARNING_SUPERSEDED,
+)
 from parkingd.carpark.readings.car_events import legs, passages
 from parkingd.carpark.readings.car_events.exit_answers import exit_of_tombstone
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
@@ -29,16 +39,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import BackOut, Reading, RecordExit, Track
-from parkingd.protocol.api.other_plates import same_holder
-from parkingd.protocol.api.outcomes import Change, Entry, Exit, Failure, Outcome
-from parkingd.protocol.api.reading_warnings import (
-    WARNING_CORRECTED,
-    WARNING_MISSED_EXIT,
-    WARNING_NOTHING_RECORDED,
-    WARNING_READ_AGAIN,
-    WARNING_SUPERSEDED,
-)
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
 

@@ -7,6 +7,8 @@ responses are the same as if the requests had arrived one by one.
 
 from collections.abc import Sequence
 
+from parkingd.carpark.api.commands import Track
+from parkingd.carpark.api.outcomes import Entry
 from parkingd.carpark.readings.car_events.entries import NewCars
 from parkingd.carpark.readings.car_events.near_matches import may_be_named
 from parkingd.carpark.readings.passage_recording import PassageRecording
@@ -14,8 +16,7 @@ from parkingd.carpark.readings.recording import LATE_MS
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.core.time.hybrid import COUNTER_BITS
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import Track
-from parkingd.protocol.api.outcomes import Entry, Outcome
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.context.node_context import NodeContext
 
 

@@ -17,6 +17,8 @@ At an exit, a plate and a tag of one holder in a row are one car too: see `stand
 from functools import partial
 from typing import Final
 
+from parkingd.carpark.api.other_plates import same_car
+from parkingd.carpark.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
 from parkingd.carpark.readings.car_events import hand_counts, legs, passages, stand_ins
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.core.events.kinds import MATCHED_NONE
@@ -24,8 +26,6 @@ from parkingd.core.events.records import Stay, Tombstone
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import folded
 from parkingd.core.time.ids import Dot, HybridTime, Now
-from parkingd.protocol.api.other_plates import same_car
-from parkingd.protocol.api.reading_warnings import WARNING_CORRECTED, WARNING_READ_AGAIN
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import Earlier
 

@@ -5,8 +5,7 @@ meaning for each type. So each type has its own pair of conversions here, and al
 only the outcome.
 """
 
-from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     BackOut,
     LetIn,
@@ -15,8 +14,10 @@ from parkingd.protocol.api.commands import (
     RecordExit,
     Track,
 )
-from parkingd.protocol.api.other_plates import codes_of, with_code
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit, Failure, Outcome
+from parkingd.carpark.api.other_plates import codes_of, with_code
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
+from parkingd.core.time.ids import Now
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.wire.checks import WALL_MS_MAX
 from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest

@@ -13,6 +13,8 @@ from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.commands import RecordExit
+from parkingd.carpark.api.outcomes import Exit
 from parkingd.carpark.readings.car_events.plate_keys import key_of, names_a_car
 from parkingd.carpark.readings.recording import Recording, backdating_ms
 from parkingd.core.events.kinds import Event
@@ -21,8 +23,7 @@ from parkingd.core.lot.agreed_log import AGREED
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
-from parkingd.protocol.api.commands import RecordExit
-from parkingd.protocol.api.outcomes import Exit, Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.consensus.requests import Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext

@@ -15,6 +15,7 @@ from typing import Final
 
 import shtab
 
+from parkingd.carpark.api.conditions import FLAGS
 from parkingd.cli.grammar.commands import COMMANDS, add_flags
 from parkingd.cli.grammar.daemon_flags import daemon_parser
 from parkingd.cli.grammar.flags import PROGRAM, add_global_flags
@@ -23,7 +24,6 @@ from parkingd.cli.grammar.terminal_arguments import NODES
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session, local_document
 from parkingd.client.control.target import places
 from parkingd.config.options import LOG_FORMATS, LOG_LEVELS
-from parkingd.protocol.api.conditions import FLAGS
 from parkingd.protocol.api.settings import ADMISSION_MODES
 from parkingd.system.rundir import find_daemons
 

@@ -11,6 +11,8 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
+from parkingd.carpark.api.conditions import COUNTED, FLAGS
+from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
@@ -34,8 +36,6 @@ from parkingd.client.operations.conventions import (
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.conditions import COUNTED, FLAGS
-from parkingd.protocol.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 from parkingd.protocol.values.limits import HOLD_S_MAX
 from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import ENDED_WAIT_S, await_end

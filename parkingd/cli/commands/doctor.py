@@ -5,6 +5,7 @@ import os
 import shutil
 from collections.abc import Iterator
 
+from parkingd.carpark.api.document_shapes import Finding
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, exit_status
 from parkingd.cli.text.error_text import by_remedy, wrapped
 from parkingd.cli.text.render import in_colour
@@ -15,7 +16,6 @@ from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING
 from parkingd.client.doctor.no_daemon import diagnose
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import RANKS
 
 

@@ -5,6 +5,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any, Final
 
+from parkingd.carpark.api.commands import INVITATION_S_MAX
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_TIMED_OUT,
@@ -17,7 +18,6 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_ip_address
 from parkingd.peers.discovery.static import system_lookup
 from parkingd.peers.secrets.invitation import for_name, joining_command, peer_address
-from parkingd.protocol.api.commands import INVITATION_S_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port, is_loopback
 from parkingd.system.rundir import SYSTEM_DIR, check_name
 from parkingd.system.service import has_service

@@ -25,7 +25,7 @@ from parkingd.client.operations.journal_pages import JournalPages, Page, Selecti
 from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 type _Pages = Iterable[list[Document] | Trouble]

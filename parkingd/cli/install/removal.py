@@ -28,7 +28,7 @@ from parkingd.cli.install.settings import DEFAULT_BACKUPS
 from parkingd.cli.install.sources import service_source
 from parkingd.client import CarPark, Error
 from parkingd.errors import ConfigError, UsageError
-from parkingd.protocol.api.outcomes import ONLY_DISK
+from parkingd.protocol.api.cluster_outcomes import ONLY_DISK
 from parkingd.storage.disk.data_dir import stored_name
 from parkingd.system.rundir import SYSTEM_DIR, find_daemons
 

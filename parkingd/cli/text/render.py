@@ -14,6 +14,7 @@ import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
+from parkingd.carpark.api.denials import Denial
 from parkingd.cli.text import colours
 from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
@@ -23,7 +24,6 @@ from parkingd.cli.text.times import local_time
 from parkingd.formats.documents.document_values import ENVELOPE, Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.spreadsheet import escape_formula
-from parkingd.protocol.api.denials import Denial
 
 _COLUMNS: Final[Mapping[str, str]] = {
     "VehicleList": "plate since gate entered_at_node dot conflict",

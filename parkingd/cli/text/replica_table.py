@@ -4,13 +4,13 @@ import shutil
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from parkingd.carpark.api.replica_outcomes import ReplicaState
 from parkingd.cli.text import replica_words as words
 from parkingd.cli.text.error_text import wrapped
 from parkingd.cli.text.replica_ranking import narrowed, ranked
 from parkingd.client.answers import Replica, ReplicaList, answer_of
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
-from parkingd.protocol.api.replica_outcomes import ReplicaState
 
 DELIVERIES_SHOWN: Final = 5
 """The table has the latest ranges of events, and JSON has all."""

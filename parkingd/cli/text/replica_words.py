@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
+from parkingd.carpark.api.replica_outcomes import OLD_IDS, TOMBSTONES_COUNTED_MAX, ReplicaState
 from parkingd.cli.text.durations import format_age
 from parkingd.client.answers import Delivery, Replica, ReplicaList, Retained
-from parkingd.protocol.api.replica_outcomes import OLD_IDS, TOMBSTONES_COUNTED_MAX, ReplicaState
 
 FRESH_S: Final = 0.1
 """A report that is younger than this is shown as "now"."""

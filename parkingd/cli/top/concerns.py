@@ -8,10 +8,10 @@ replicas differ. These two call for an operator only after a grace period.
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.verdict import WAITING
 from parkingd.cli.top.phrases import with_node_named
 from parkingd.client.answers import EqualNodes, Status
 from parkingd.formats.documents.warning_rows import warning_rows
-from parkingd.protocol.api.verdict import WAITING
 
 GRACE_S: Final = 10.0
 """The default grace period. A restarting daemon is usually back within 5 s."""

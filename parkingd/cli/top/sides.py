@@ -14,9 +14,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from parkingd.carpark.api.replica_outcomes import OLD_IDS, ReplicaState
 from parkingd.cli.text.replica_words import CUT_OFF
 from parkingd.client.answers import Replica, ReplicaList, Status
-from parkingd.protocol.api.replica_outcomes import OLD_IDS, ReplicaState
 
 
 class Side(NamedTuple):

@@ -8,11 +8,11 @@ column.
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.replica_outcomes import ReplicaState
 from parkingd.cli.text import replica_words as words
 from parkingd.cli.text.replica_ranking import narrowed
 from parkingd.cli.top.ink import Line, Part, line, width_of
 from parkingd.client.answers import Replica, ReplicaList
-from parkingd.protocol.api.replica_outcomes import ReplicaState
 
 STATE_WIDTH_MIN: Final = 8
 AGE_WIDTH_MIN: Final = 8

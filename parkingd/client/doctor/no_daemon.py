@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
+from parkingd.carpark.api.document_shapes import Finding
 from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Trouble
 from parkingd.client.doctor import findings
 from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN
-from parkingd.protocol.api.document_shapes import Finding
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.storage.disk.data_dir import CRASH_FILE, state_home, stored_name
 from parkingd.storage.disk.files import SPARE_BYTES

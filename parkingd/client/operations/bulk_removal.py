@@ -11,7 +11,7 @@ from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.formats.documents.document_values import Document, envelope, rfc3339
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 

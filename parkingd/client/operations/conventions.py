@@ -9,10 +9,10 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
+from parkingd.carpark.api.conditions import COUNTED, FLAGS
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_TIMED_OUT
 from parkingd.core.lot.registers import NO_LIMIT
 from parkingd.errors import UsageError
-from parkingd.protocol.api.conditions import COUNTED, FLAGS
 
 STORAGE_FAILED: Final = "storage_failed"
 SAID: Final = frozenset({STORAGE_FAILED, "no_majority", "internal_error"})

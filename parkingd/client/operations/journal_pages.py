@@ -26,7 +26,7 @@ from parkingd.client.control.client import (
 from parkingd.formats.control.control_wire import Reply
 from parkingd.formats.documents.document_values import API, Document, rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.api.outcome import ErrorCode
 
 PAGE_EVENTS: Final = 500
 """The number of events in a page. That is about 100 KiB: enough to read a month in seconds, with

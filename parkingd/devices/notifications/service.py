@@ -14,6 +14,7 @@ from subprocess import DEVNULL, PIPE
 from textwrap import shorten
 from typing import Final
 
+from parkingd.carpark.api.notify_commands import AddRecipient
 from parkingd.core.lot.device_tables import PASSWORDS
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
@@ -23,8 +24,7 @@ from parkingd.devices.notifications.result import Result
 from parkingd.formats.documents.printable import printable
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Fact, Notified
-from parkingd.protocol.api.notify_commands import AddRecipient
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 
 TIMEOUT_S: Final = 25
 WORKERS_MAX: Final = 2

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from datetime import tzinfo
 from typing import Final
 
+from parkingd.carpark.api.arguments import PLATE_CANDIDATES_MAX
 from parkingd.core.lot.devices import IN, OUT
 from parkingd.core.plates.normalization import (
     UNREAD_WORDS,
@@ -31,7 +32,6 @@ from parkingd.formats.cameras.paths import (
     texts_at,
 )
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Heartbeat, PassedOver
-from parkingd.protocol.api.arguments import PLATE_CANDIDATES_MAX
 
 OPPOSITE: Final = {IN: OUT, OUT: IN}
 

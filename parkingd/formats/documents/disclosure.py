@@ -7,9 +7,9 @@ also removes the reason for a gate's mode, in which a person may have named a ca
 
 from typing import Any, Final
 
+from parkingd.carpark.api.denials import Denial
+from parkingd.carpark.api.other_plates import near_match_in, withhold
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.denials import Denial
-from parkingd.protocol.api.other_plates import near_match_in, withhold
 
 PLATE_LISTS: Final = ("conflict_plates",)
 SENTENCES: Final = ("hint", "warnings")

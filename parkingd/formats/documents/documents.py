@@ -14,6 +14,7 @@ from functools import cache
 from types import UnionType
 from typing import Annotated, Any, Final, Union, get_args, get_origin, get_type_hints
 
+from parkingd.carpark.api.outcomes import LogPage, Vehicle
 from parkingd.core.json_keys import Key
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.ids import replica_hex
@@ -26,7 +27,7 @@ from parkingd.formats.documents.document_values import (
     rfc3339,
 )
 from parkingd.protocol.api.json_forms import Form
-from parkingd.protocol.api.outcomes import Failure, LogPage, Outcome, Vehicle
+from parkingd.protocol.api.outcome import Failure, Outcome
 
 type _Writer = Callable[[Any], Any]
 

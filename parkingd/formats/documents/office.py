@@ -6,6 +6,7 @@ from datetime import datetime
 from itertools import islice
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.denials import Denial
 from parkingd.carpark.device_status.endpoints import barrier_name
 from parkingd.carpark.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.core.lot.device_tables import place_of_camera
@@ -15,10 +16,9 @@ from parkingd.core.remarks import code_of
 from parkingd.core.time.ids import Now
 from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.denials import Denial
 from parkingd.protocol.api.event_types import AT_GATE, BARRIER_FAILED, BARRIER_SKIPPED, GRANTED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import Outcome
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.context.gate_cars import is_same_visit
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Latest

@@ -17,7 +17,7 @@ from parkingd.carpark.operator.queries.warning_monitor import WarningMonitor
 from parkingd.core.time.ids import Now
 from parkingd.node.cluster.cluster import Cluster
 from parkingd.node.parking.equipment import Equipment
-from parkingd.protocol.api.outcomes import Majority
+from parkingd.protocol.api.cluster_outcomes import Majority
 from parkingd.protocol.history.journal_sync.sync import JournalSync
 
 

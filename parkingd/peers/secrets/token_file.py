@@ -2,9 +2,9 @@
 
 from typing import Final
 
+from parkingd.carpark.api.arguments import NAME_RULE
 from parkingd.core.lot.access import ROLES, Grant, digest_of, is_name, token_grant
 from parkingd.errors import ConfigError
-from parkingd.protocol.api.arguments import NAME_RULE
 
 TOKEN_LENGTH_MIN: Final = 16
 """The minimum number of characters in a token. A shorter token could be guessed, as the API does

@@ -1,1 +1,1 @@
-"""The requests and responses of the client API, as values."""
+"""What the replicated store exchanges with its driver: settings, facts and effects."""

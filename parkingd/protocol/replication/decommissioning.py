@@ -7,14 +7,22 @@ the member returns, its events are accepted as usual, and its disk is waited for
 """
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import decommission_key
 from parkingd.core.time.ids import Dot, Now, ReplicaId, replica_hex
 from parkingd.protocol.api.effects import Level
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, Outcome
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE
+
+
+class Decommissioned(NamedTuple):
+    """The events that have decommissioned a member, and one sentence for people."""
+
+    dots: tuple[Dot, ...]
+    what: str
 
 
 class Decommissioning:
@@ -24,7 +32,7 @@ class Decommissioning:
         self._shared = shared
         self._may_mint = may_mint
 
-    def forget(self, name: str, now: Now) -> Outcome:
+    def forget(self, name: str, now: Now) -> Decommissioned | Failure:
         """Run `members forget`. ``name`` is a member's name or one of its replica ids."""
         shared = self._shared
         state = shared.replica.state
@@ -49,7 +57,7 @@ class Decommissioning:
             text = f"{name} is no longer waited for"
             if is_alive:
                 text = f"{name} is alive and stays a member; its earlier replica ids are forgotten"
-            return Change((), dots, (), text)
+            return Decommissioned(dots, text)
         if is_alive:
             return Failure(
                 ErrorCode.MEMBER_ALIVE,

@@ -22,14 +22,14 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final, Protocol
 
+from parkingd.carpark.api.commands import ReadJournal
 from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.plates.normalization import may_be_same_car
 from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, dot_document, rfc3339
-from parkingd.protocol.api.commands import ReadJournal
 from parkingd.protocol.api.event_types import DENIED, SNAPSHOT_JOINED
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.lines import (
     AHEAD,
     LIKE,

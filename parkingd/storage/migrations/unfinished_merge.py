@@ -7,10 +7,10 @@ migration after its start (`daemon.pending_stays`).
 
 from collections.abc import Sequence
 
+from parkingd.carpark.api.commands import Track
 from parkingd.core.events.records import Stay, dot_of, stay_cause, stay_since_ms
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.protocol.api.commands import Track
 from parkingd.protocol.replica.salvage import decodes_as_record
 from parkingd.protocol.wire.codec import unpack_rows_untrusted
 

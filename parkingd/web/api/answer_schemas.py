@@ -13,11 +13,13 @@ from itertools import pairwise
 from types import ModuleType, NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
+from parkingd.carpark.api import document_shapes
+from parkingd.carpark.api.outcomes import OUTCOMES
 from parkingd.core.lot.gates import FencingToken
 from parkingd.formats.documents.document_values import SPARSE_COLUMNS
 from parkingd.formats.documents.documents import form_or_type, json_fields
-from parkingd.protocol.api import document_shapes, outcomes
 from parkingd.protocol.api.json_forms import Form
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.web.api.arguments import HEX_SCHEMA, Schema
 
 
@@ -43,6 +45,7 @@ _SIMPLE: Final[dict[object, Schema]] = {
     FencingToken: _tuple("`[epoch, score, owner]`", 3),
 }
 
+_OUTCOMES: Final = {it.__name__: it for it in OUTCOMES}
 _KINDS: Final = {"Report": {"type": "string", "enum": ["Report", "GateReport"]}}
 """The answers that have several kinds."""
 
@@ -64,7 +67,7 @@ class AnswerSchemas:
     def answer(self, kind: str) -> Schema:
         """A reference to the answer of this kind, with its envelope."""
         if kind not in self.named:
-            body = self._object(getattr(outcomes, kind, None) or getattr(document_shapes, kind))
+            body = self._object(_OUTCOMES.get(kind) or getattr(document_shapes, kind))
             envelope = self._envelope["properties"] | {
                 "kind": _KINDS.get(kind, {"type": "string", "const": kind})
             }
@@ -75,7 +78,7 @@ class AnswerSchemas:
         return reference(kind)
 
     def _nested(self, record: type) -> Schema:
-        is_answer_too = record in get_args(outcomes.Outcome)
+        is_answer_too = issubclass(record, Outcome)
         name = f"{record.__name__}Fields" if is_answer_too else record.__name__
         if name not in self.named:
             self.named[name] = self._object(record)

@@ -10,7 +10,7 @@ from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.documents import to_fields
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.web.api.openapi import STATUS_OF_CODE
 from parkingd.web.http.messages import CLOSE, JSON, TRY_AGAIN, Response
 

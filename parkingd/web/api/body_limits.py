@@ -7,7 +7,7 @@ encoder spells it. The node checks the limit of each argument afterwards.
 from functools import cache
 from typing import Final
 
-from parkingd.protocol.api.commands import Verb
+from parkingd.carpark.api.commands import Verb
 from parkingd.protocol.values.limits import FRAME_BYTES_MAX
 from parkingd.web.api.arguments import parameters_of
 

@@ -9,11 +9,11 @@ import asyncio
 from contextlib import suppress
 from functools import partial
 
+from parkingd.carpark.api.commands import JOURNAL_WAIT_S_MAX
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.commands import JOURNAL_WAIT_S_MAX
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.web.http.pools import Busy, Pacer, TimedSemaphore
 
 

@@ -11,6 +11,8 @@ from collections.abc import AsyncGenerator, Iterator, Mapping
 from itertools import islice
 from typing import Any, Final
 
+from parkingd.carpark.api.commands import Verb
+from parkingd.carpark.api.late_requests import UNATTENDED_MS
 from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.checkup import doctor
 from parkingd.client.operations import searches
@@ -23,9 +25,7 @@ from parkingd.control.calls import Arrival
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.commands import Verb
-from parkingd.protocol.api.outcomes import TOO_LATE
-from parkingd.protocol.context.late_requests import UNATTENDED_MS
+from parkingd.protocol.api.outcome import TOO_LATE
 from parkingd.system.clock import boot_ms
 from parkingd.web.api.answers import Answers, document
 from parkingd.web.api.list_preview import list_preview

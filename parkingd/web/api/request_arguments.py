@@ -5,9 +5,9 @@ import re
 from typing import Any, Final
 from urllib.parse import parse_qsl
 
+from parkingd.carpark.api.commands import Verb
 from parkingd.errors import UsageError
 from parkingd.formats.charsets import charset
-from parkingd.protocol.api.commands import Verb
 from parkingd.web.api.arguments import parameters_of, wire_arguments
 from parkingd.web.api.openapi import KEY_PATTERN
 from parkingd.web.http.messages import Request

@@ -13,6 +13,7 @@ from functools import partial
 from typing import Any, Final
 from urllib.parse import parse_qs
 
+from parkingd.carpark.api.commands import LANE, Verb
 from parkingd.client.control.client import Trouble
 from parkingd.control.calls import NodeCalls
 from parkingd.control.pictures import Pictures
@@ -20,7 +21,6 @@ from parkingd.core.lot.access import Grant
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.commands import LANE, Verb
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.wire.messages import Address

@@ -3,12 +3,12 @@
 from dataclasses import replace
 from typing import Final
 
+from parkingd.carpark.api import arguments as types
+from parkingd.carpark.api import commands
+from parkingd.carpark.api.arguments import Argument, Choice, Number, required
+from parkingd.carpark.api.commands import Verb
 from parkingd.formats.documents.traffic import HOUR, PERIODS
 from parkingd.formats.lists.choices import CODE_PAGES, DATE_ORDERS
-from parkingd.protocol.api import arguments as types
-from parkingd.protocol.api import commands
-from parkingd.protocol.api.arguments import Argument, Choice, Number, required
-from parkingd.protocol.api.commands import Verb
 from parkingd.protocol.values.limits import ALL_ENTRIES_MAX
 
 VERBS: Final = {name: verb for name, verb in commands.VERBS.items() if verb.roles}

@@ -21,7 +21,7 @@ from functools import partial
 from http import HTTPStatus
 from typing import Final
 
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Address
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.request_errors import fail_request

@@ -10,9 +10,9 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Final
 
+from parkingd.carpark.api.commands import ReadCounts, ReadJournal
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.last_day import COUNTED, LastDay
-from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.lines import LineFilter
 

@@ -16,10 +16,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from parkingd.carpark.api.outcomes import Status
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.warning_rows import WarningRow
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.members import MemberState
 from parkingd.web.ops.scrape import DaemonView
 

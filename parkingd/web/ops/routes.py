@@ -12,11 +12,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from typing import Final, Protocol
 
-from parkingd.carpark.device_status.signs import free_on_signs
-from parkingd.formats.documents.disclosure import without_other_plates
-from parkingd.formats.documents.document_values import Document, envelope
-from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Command,
     ReadCounts,
     ReadGates,
@@ -25,15 +21,12 @@ from parkingd.protocol.api.commands import (
     ReadMembers,
     ReadStatus,
 )
-from parkingd.protocol.api.outcomes import (
-    ErrorCode,
-    Failure,
-    GateList,
-    Lot,
-    MemberList,
-    Outcome,
-    Status,
-)
+from parkingd.carpark.api.outcomes import GateList, Lot, MemberList, Status
+from parkingd.carpark.device_status.signs import free_on_signs
+from parkingd.formats.documents.disclosure import without_other_plates
+from parkingd.formats.documents.document_values import Document, envelope
+from parkingd.formats.documents.documents import to_document
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.web.http.messages import JSON, Request, Response
 from parkingd.web.ops.day import Day
 from parkingd.web.ops.health import (

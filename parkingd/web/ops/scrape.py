@@ -3,11 +3,12 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from parkingd.carpark.api.outcomes import CameraRow, GateRow, MemberRow, Status
 from parkingd.core.time.ids import Now
 from parkingd.node.node import Node
 from parkingd.peers.transport.counters import Counters
+from parkingd.protocol.api.cluster_outcomes import CandidateRow
 from parkingd.protocol.api.node_warnings import NodeWarning
-from parkingd.protocol.api.outcomes import CameraRow, CandidateRow, GateRow, MemberRow, Status
 from parkingd.protocol.members import MemberState
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.ops.tally import Tally

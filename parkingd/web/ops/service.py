@@ -8,9 +8,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
-from parkingd.control.calls import NodeCalls
-from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Command,
     Direct,
     ReadCameras,
@@ -21,16 +19,11 @@ from parkingd.protocol.api.commands import (
     ReadMembers,
     ReadStatus,
 )
-from parkingd.protocol.api.outcomes import (
-    CameraList,
-    CandidateList,
-    ErrorCode,
-    Failure,
-    GateList,
-    MemberList,
-    Outcome,
-    Status,
-)
+from parkingd.carpark.api.outcomes import CameraList, GateList, MemberList, Status
+from parkingd.control.calls import NodeCalls
+from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.api.cluster_outcomes import CandidateList
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.http.server import HttpServer
 from parkingd.web.ops.capacity import Router

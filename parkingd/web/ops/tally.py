@@ -13,9 +13,10 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
+from parkingd.carpark.api.outcomes import Decision, Entry, Exit, ImportResult
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.protocol.api.effects import Effects, Publish, Reply, Send
-from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, ImportResult
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.members import Member, MemberState
 from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.wire.messages import Message

@@ -8,15 +8,15 @@ from collections import defaultdict
 from dataclasses import replace
 from random import Random
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import SetRule
+from parkingd.carpark.api.notify_commands import AddRecipient
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.lot.registers import NEAR_MATCH
 from parkingd.devices.barriers.connection import RESPONSE_MS
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Notify, Pulse
 from parkingd.protocol.api.facts import BarrierAnswered, Content
-from parkingd.protocol.api.notify_commands import AddRecipient
-from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box
 from tests.support.watching import serves
 from tests.unit.carpark.device_status.settings import apply

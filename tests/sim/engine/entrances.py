@@ -7,8 +7,8 @@ states neither: the node learns when the request arrived, and that the connectio
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
+from parkingd.carpark.api.commands import Command, RecordExit, Track
 from parkingd.control.calls import ANSWER_S
-from parkingd.protocol.api.commands import Command, RecordExit, Track
 
 if TYPE_CHECKING:
     from tests.sim.engine.machine import Machine

@@ -4,9 +4,9 @@ from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from parkingd.carpark.api.commands import Track
 from parkingd.core.time.ids import ReplicaId
 from parkingd.node.node import Node
-from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.wire.messages import Address, Sender
 from tests.sim.engine.clock import MachineClock

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.api.commands import Command, ForgetMember, Leave, Track
+from parkingd.carpark.api.commands import Command, ForgetMember, Leave, Track
 from parkingd.protocol.api.effects import Reply
 from tests.sim.faults.clones import Clones
 from tests.sim.faults.disk_faults import DiskFaults

@@ -6,6 +6,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from unittest.mock import patch
 
 import parkingd
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import VERBS
 from parkingd.cli.ctl import main
 from parkingd.cli.session.ctl_session import Session
 from parkingd.client.control.client import Trouble
@@ -13,10 +15,8 @@ from parkingd.control.list_zones import WithZone, with_zone_rules
 from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import envelope
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import VERBS
 from parkingd.protocol.api.event_types import AT_BARRIER
-from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.past import Latest
 from parkingd.storage.past_reader import past_item
 from parkingd.web.api.arguments import parameters_of, wire_arguments

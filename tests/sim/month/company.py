@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple
 
-from parkingd.protocol.api.commands import SetLimit
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.commands import SetLimit
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.values.past import ReadGroupUsage
 from tests.sim.month.nodes import Nodes
 from tests.sim.month.traffic import DAY, HOUR, Cameras, random_plate, readings_of

@@ -1,7 +1,6 @@
 """A small car park on scripted nodes, for traffic of days or weeks."""
 
-from parkingd.devices.file import read_file
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ApplyDevices,
     AskToEnter,
     CameraView,
@@ -9,7 +8,8 @@ from parkingd.protocol.api.commands import (
     RecordExit,
     SetRule,
 )
-from parkingd.protocol.api.outcomes import Change, DeviceChangeList, Exit, Lot
+from parkingd.carpark.api.outcomes import Change, DeviceChangeList, Exit, Lot
+from parkingd.devices.file import read_file
 from tests.sim.month.drivers import device_file
 from tests.support.scripted import Stage
 

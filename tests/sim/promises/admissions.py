@@ -8,6 +8,7 @@
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.core.events.kinds import (
     FLAG_IMPORTED,
     FLAG_MERGED,
@@ -20,7 +21,6 @@ from parkingd.core.events.kinds import (
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.effects import Send
-from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.wire.messages import (
     Address,
     DelegatedAnswer,

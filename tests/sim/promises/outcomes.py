@@ -24,12 +24,13 @@ from collections import Counter
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api import reading_warnings as said
+from parkingd.carpark.api.commands import AskToEnter, RecordExit
+from parkingd.carpark.api.outcomes import Decision, Exit
 from parkingd.core.plates.normalization import normalise_plate, without_region
-from parkingd.protocol.api import reading_warnings as said
-from parkingd.protocol.api.commands import AskToEnter, RecordExit
 from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.event_types import BARRIER_FAILED, BARRIER_SKIPPED, DENIED, NO_DECISION
-from parkingd.protocol.api.outcomes import Decision, ErrorCode, Exit, Failure, Outcome
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.values.lines import Occurrence
 from tests.sim.options import Tier
 from tests.sim.promises.relays import GATE

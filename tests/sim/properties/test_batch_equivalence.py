@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetPlate, ListPlate, RecordExit, SetLimit, Track
+from parkingd.carpark.api.list_arguments import ListRow
 from parkingd.carpark.readings.car_events.entries import NewCars
-from parkingd.protocol.api.commands import ForgetPlate, ListPlate, RecordExit, SetLimit, Track
-from parkingd.protocol.api.list_arguments import ListRow
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replication.push_pace import (

@@ -6,14 +6,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from parkingd.errors import UsageError
-from parkingd.protocol.api.arguments import Argument, Choice, Number, Text
-from parkingd.protocol.api.command_parsing import (
+from parkingd.carpark.api.arguments import Argument, Choice, Number, Text
+from parkingd.carpark.api.command_parsing import (
     parse_command,
 )
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     VERBS,
 )
+from parkingd.errors import UsageError
 from tests.support.sample_requests import ID
 
 pytestmark = pytest.mark.slow

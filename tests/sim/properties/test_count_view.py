@@ -4,13 +4,13 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices
 from parkingd.core.count import anonymous_exits
 from parkingd.core.count import view as view_module
 from parkingd.core.count.view import CountView
 from parkingd.core.state.lot_state import LotState
 from parkingd.devices.file import read_file
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT
 from tests.support.scripted import Stage

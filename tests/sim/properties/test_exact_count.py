@@ -4,9 +4,9 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.commands import ApplyDevices, SetInside, SetRule
+from parkingd.carpark.api.outcomes import Change, DeviceChangeList
 from parkingd.devices.file import read_file
-from parkingd.protocol.api.commands import ApplyDevices, SetInside, SetRule
-from parkingd.protocol.api.outcomes import Change, DeviceChangeList
 from tests.sim.month.traffic import CAMERAS, DAY, passages
 from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT, UNREAD
 from tests.support.scripted import Stage

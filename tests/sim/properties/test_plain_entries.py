@@ -5,16 +5,16 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from parkingd.carpark.api.commands import ImportRows
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import ImportResult
 from parkingd.core.events.erased import erased_key
 from parkingd.core.events.kinds import Enter, Event, Exit
 from parkingd.core.state.lot_state import stay_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
 from parkingd.errors import WireError
-from parkingd.protocol.api.commands import ImportRows
 from parkingd.protocol.api.effects import StoredState
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import ImportResult
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.journal import MORE, Journal, count_change
 from parkingd.protocol.replica.replica import Replica

@@ -13,7 +13,7 @@ KEYS = ("AB123", *(f"AB123\N{MODIFIER LETTER TRIANGULAR COLON}{it}" for it in "D
 
 _MODULES = {
     "known": "carpark.operator.known_plates",
-    "parsing": "protocol.api.command_parsing",
+    "parsing": "carpark.api.command_parsing",
     "state": "core.state.lot_state",
     "kinds": "core.events.kinds",
     "terms": "core.events.terms",

@@ -6,8 +6,8 @@ password, or its token is adopted again, on the other.
 
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api import access_commands as commands
 from parkingd.core.lot.access import TOMBSTONE, digest_of, id_of, token_grant
-from parkingd.protocol.api import access_commands as commands
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:

@@ -10,8 +10,8 @@ attendant may record an exit. No entry may be recorded later.
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import AskToEnter, RecordExit
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.commands import AskToEnter, RecordExit
 from tests.sim.options import GAP_MS
 
 if TYPE_CHECKING:

@@ -7,10 +7,10 @@ mixture of two tables is one that nobody has applied.
 import json
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api.commands import ApplyDevices, DeviceTables
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.chunked_registers import ChunkedRegisters, head_of, is_text_key
 from parkingd.core.lot.device_tables import text_of
-from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:

@@ -7,6 +7,8 @@ cluster has healed, the checker searches every node for remains of the plate.
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.commands import ForgetPlate
 from parkingd.core.events.erased import (
     erased_effect,
     erased_event,
@@ -16,8 +18,6 @@ from parkingd.core.events.erased import (
 )
 from parkingd.core.events.records import Listed
 from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.sim.options import Tier
 from tests.sim.promises.admissions import Acknowledged

@@ -2,9 +2,9 @@
 
 from typing import TYPE_CHECKING
 
+from parkingd.carpark.api.commands import SetInside
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.hand_count import COUNTED, HandCount
-from parkingd.protocol.api.commands import SetInside
 from tests.sim.safety.history import Violation
 
 if TYPE_CHECKING:

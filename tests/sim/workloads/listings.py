@@ -8,12 +8,12 @@ that covers it, and its plate has not been erased since.
 
 from typing import TYPE_CHECKING
 
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.commands import ListPlate, SetGroupSpaces, UnblockPlate, UnlistPlate
+from parkingd.carpark.api.list_arguments import ListRow
 from parkingd.core.events.erased import erased_key
 from parkingd.core.events.kinds import ACCESS_NONE, Event, Listing
 from parkingd.core.events.terms import Terms
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import ListPlate, SetGroupSpaces, UnblockPlate, UnlistPlate
-from parkingd.protocol.api.list_arguments import ListRow
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.promises.admissions import Acknowledged
 from tests.sim.safety.history import Violation

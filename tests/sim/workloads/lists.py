@@ -7,9 +7,9 @@ stay. The final checks of the cars verify that.
 
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api.commands import ImportRows
+from parkingd.carpark.api.list_arguments import ImportRow
 from parkingd.carpark.readings.car_events.row_ids import row_request
-from parkingd.protocol.api.commands import ImportRows
-from parkingd.protocol.api.list_arguments import ImportRow
 from tests.sim.engine.clock import EPOCH_MS
 
 if TYPE_CHECKING:

@@ -9,8 +9,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import Command, Correct, Remove, Track
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.commands import Command, Correct, Remove, Track
 from tests.sim.promises.admissions import Acknowledged
 from tests.sim.safety.history import Violation
 

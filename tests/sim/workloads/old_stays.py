@@ -2,9 +2,9 @@
 
 from typing import TYPE_CHECKING, Final
 
-from parkingd.protocol.api.commands import ImportRows
+from parkingd.carpark.api.commands import ImportRows
+from parkingd.carpark.api.list_arguments import ImportRow
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.settings import DAY_MS
 from tests.sim.engine.clock import EPOCH_MS
 

@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final
 
+from parkingd.carpark.api.commands import AskToEnter, BackOut, Command, RecordExit, Track
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.carpark.readings.car_events.legs import is_withdrawn, next_leg_id
-from parkingd.protocol.api.commands import AskToEnter, BackOut, Command, RecordExit, Track
-from parkingd.protocol.api.outcomes import Decision, Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import Passage
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import Tier

@@ -11,11 +11,7 @@ only candidate.
 
 from typing import TYPE_CHECKING
 
-from parkingd.carpark.readings.waiting_cars import UNREADABLE_MS
-from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
-from parkingd.core.events.terms import Terms
-from parkingd.core.plates.similarity import folded, may_be_misreadings
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     ListPlate,
@@ -26,7 +22,11 @@ from parkingd.protocol.api.commands import (
     UnblockPlate,
     UnlistPlate,
 )
-from parkingd.protocol.api.list_arguments import ListRow
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.readings.waiting_cars import UNREADABLE_MS
+from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing, Setting
+from parkingd.core.events.terms import Terms
+from parkingd.core.plates.similarity import folded, may_be_misreadings
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import Tier
 from tests.sim.safety.checkers import is_joining

@@ -10,8 +10,8 @@ from random import Random
 from typing import TYPE_CHECKING, NamedTuple
 from zoneinfo import ZoneInfo
 
+from parkingd.carpark.api.commands import Command, SetMode, SetRule, SetTimetable
 from parkingd.core.events.terms import Terms
-from parkingd.protocol.api.commands import Command, SetMode, SetRule, SetTimetable
 from tests.sim.engine.clock import EPOCH_MS
 
 if TYPE_CHECKING:

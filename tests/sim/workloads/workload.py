@@ -14,10 +14,8 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from parkingd.carpark.readings.imports import WARNING_TOO_OLD
-from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.protocol.api import outcomes
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     Correct,
@@ -32,8 +30,11 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.readings.imports import WARNING_TOO_OLD
+from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.api.list_arguments import ImportRow
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from tests.sim.engine.clock import EPOCH_MS
 from tests.sim.options import GAP_MS
 from tests.sim.promises.admissions import Acknowledged
@@ -130,7 +131,7 @@ class ClientCall:
         self.attempts = 0
         self.done = False
         self.acknowledged: list[Acknowledged] = []
-        self.outcome: outcomes.Outcome | None = None
+        self.outcome: Outcome | None = None
         self.by: Machine | None = None
 
     def attempt(self) -> None:
@@ -204,19 +205,19 @@ class ClientCall:
 
 RETRIED = frozenset(
     {
-        outcomes.ErrorCode.NOT_READY,
-        outcomes.ErrorCode.STORAGE_FAILED,
-        outcomes.ErrorCode.TIMED_OUT,
-        outcomes.ErrorCode.OVERLOADED,
-        outcomes.ErrorCode.DRAINING,
+        ErrorCode.NOT_READY,
+        ErrorCode.STORAGE_FAILED,
+        ErrorCode.TIMED_OUT,
+        ErrorCode.OVERLOADED,
+        ErrorCode.DRAINING,
         "no_owner",
     }
 )
 
 
-def _failed(outcome: outcomes.Outcome) -> str | None:
+def _failed(outcome: Outcome) -> str | None:
     """The reason why the request failed; None if it did not."""
-    if isinstance(outcome, outcomes.Failure):
+    if isinstance(outcome, Failure):
         return outcome.code
     if isinstance(outcome, outcomes.Decision) and outcome.reason in RETRIED:
         return outcome.reason

@@ -4,7 +4,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from parkingd.protocol.api.commands import OPERATOR
+from parkingd.carpark.api.commands import OPERATOR
 from tests.support.api import AIMED, TOKENS, tokens
 from tests.support.harness import Cluster
 

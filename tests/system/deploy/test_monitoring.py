@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter
+from parkingd.carpark.api.commands import AskToEnter
 from parkingd.web.ops.metrics import exposition
 from tests import ROOT
 from tests.support.ops_stage import OpsOnStage

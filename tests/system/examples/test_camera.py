@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, Command
-from parkingd.protocol.api.outcomes import Decision, Outcome
+from parkingd.carpark.api.commands import AskToEnter, Command
+from parkingd.carpark.api.outcomes import Decision
+from parkingd.protocol.api.outcome import Outcome
 from tests import ROOT
 from tests.support.control_fake import RunningServer, running
 from tests.support.polling import TIMEOUT_S

@@ -5,7 +5,7 @@ import subprocess
 import sys
 from typing import Any
 
-from parkingd.protocol.api.commands import LANE
+from parkingd.carpark.api.commands import LANE
 from parkingd.web.api.service import PATHS
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S

@@ -12,8 +12,8 @@ from typing import Any, NamedTuple
 from urllib.parse import urlencode
 from uuid import uuid4
 
+from parkingd.carpark.api.commands import VERBS
 from parkingd.client.control.client import ControlClient, Trouble
-from parkingd.protocol.api.commands import VERBS
 from tests.support.api import TOKENS
 from tests.support.harness import Daemon
 from tests.support.http import NO_RESPONSE, fetch

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetMember, ForgetPlate, RecordExit, Track
+from parkingd.carpark.api.outcomes import Change
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, RecordExit, Track
 from parkingd.protocol.api.effects import Persist, StoredState
 from parkingd.protocol.api.facts import StorageDamaged, StorageRebuilt
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import maintenance

@@ -11,7 +11,7 @@ from parkingd.client import answers
 from parkingd.config.options import OPTIONS
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.node_warnings import KINDS
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.web.api.openapi import openapi
 
 

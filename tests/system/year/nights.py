@@ -11,7 +11,7 @@ from random import Random
 from statistics import median_low
 from typing import Final, NamedTuple
 
-from parkingd.protocol.api.commands import Track
+from parkingd.carpark.api.commands import Track
 from parkingd.protocol.clock.cluster_clock import LASTING_MS
 from tests.support.nights import commit_bytes, id_count, switch_off, switch_on
 from tests.support.scripted import Box, Stage

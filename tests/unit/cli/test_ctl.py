@@ -18,12 +18,7 @@ import msgpack
 import pytest
 import zmq
 
-from parkingd.cli.ctl import main
-from parkingd.cli.text.times import local_time
-from parkingd.client.control import target
-from parkingd.core.cars.tickets import KNOWN_FIELDS
-from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Correct,
     CorrectToExit,
@@ -41,8 +36,14 @@ from parkingd.protocol.api.commands import (
     UnlistPlate,
     WaitFor,
 )
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Decision
+from parkingd.cli.ctl import main
+from parkingd.cli.text.times import local_time
+from parkingd.client.control import target
+from parkingd.core.cars.tickets import KNOWN_FIELDS
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.outbox import storage_failure
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, REPLICA, RunningServer, running, vehicle_rows
@@ -934,9 +935,9 @@ SLOW_TO_LOAD = [
     "parkingd.control.server",
     "parkingd.formats.documents.documents",
     "parkingd.core.events.kinds",
-    "parkingd.protocol.api.commands",
+    "parkingd.carpark.api.commands",
     "parkingd.protocol.wire.messages",
-    "parkingd.protocol.api.outcomes",
+    "parkingd.carpark.api.outcomes",
     "rich",
     "sqlite3",
     "subprocess",

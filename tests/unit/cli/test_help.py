@@ -5,6 +5,8 @@ import re
 
 import pytest
 
+from parkingd.carpark.api.arguments import Choice, Number
+from parkingd.carpark.api.commands import VERBS
 from parkingd.cli.ctl import main as ctl_main
 from parkingd.cli.grammar.commands import COMMANDS, GROUPS, overview_page, parser_of
 from parkingd.cli.grammar.daemon_flags import daemon_parser
@@ -15,8 +17,6 @@ from parkingd.cli.parkingd import help_page
 from parkingd.cli.session.ctl_session import EXIT_DONE
 from parkingd.cli.text.flag_parser import Example, FlagParser, HelpPage, as_text
 from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S, TIMEOUT_S, setting_of
-from parkingd.protocol.api.arguments import Choice, Number
-from parkingd.protocol.api.commands import VERBS
 from tests import ROOT
 from tests.support.flags import omitted_flags
 from tests.support.markdown import text_of

@@ -19,7 +19,7 @@ from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.local import AddressFile
 from parkingd.peers.secrets.invitation import Invitation, read_invitation
-from parkingd.protocol.api.outcomes import ONLY_DISK
+from parkingd.protocol.api.cluster_outcomes import ONLY_DISK
 from parkingd.protocol.wire.messages import Address
 
 ROUTES = """\

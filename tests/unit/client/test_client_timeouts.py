@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 import parkingd
+from parkingd.carpark.api.commands import Track, WaitFor
 from parkingd.client import awaited
 from parkingd.client.control.client import ControlClient, Trouble
-from parkingd.protocol.api.commands import Track, WaitFor
 from tests.support.control_fake import RunningServer, running, vehicle_rows
 from tests.support.polling import TIMEOUT_S, until
 

@@ -18,10 +18,10 @@ from typing import Any
 import pytest
 
 import parkingd
+from parkingd.carpark.api.commands import AskToEnter, Remove, SetThreshold, Track
 from parkingd.client import answers, connections
 from parkingd.formats.control.control_wire import Reply, Request
 from parkingd.formats.documents.document_values import rfc3339
-from parkingd.protocol.api.commands import AskToEnter, Remove, SetThreshold, Track
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON_MS, RunningServer, running

@@ -6,10 +6,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from parkingd.carpark.api.commands import ReadLot
+from parkingd.carpark.api.outcomes import Lot
 from parkingd.control import server as server_module
 from parkingd.control.calls import Arrival, NodeCalls
-from parkingd.protocol.api.commands import ReadLot
-from parkingd.protocol.api.outcomes import Lot
 from parkingd.system.clock import boot_ms
 from tests.support.control_fake import running, vehicle_rows
 from tests.support.polling import until

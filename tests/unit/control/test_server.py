@@ -10,6 +10,8 @@ import msgpack
 import pytest
 import zmq
 
+from parkingd.carpark.api.commands import RecordExit, Where
+from parkingd.carpark.api.outcomes import Lot
 from parkingd.client.control.client import ControlClient, Trouble
 from parkingd.control import listener
 from parkingd.control import server as control
@@ -24,8 +26,7 @@ from parkingd.formats.control.control_wire import (
     decode_reply,
     encode_request,
 )
-from parkingd.protocol.api.commands import RecordExit, Where
-from parkingd.protocol.api.outcomes import Digest, Lot
+from parkingd.protocol.api.cluster_outcomes import Digest
 from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock

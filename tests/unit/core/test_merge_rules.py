@@ -8,12 +8,12 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.commands import SetMode, SetSpaces
 from parkingd.carpark.operator.queries.dropped_settings import DroppedSettings
 from parkingd.core.events.kinds import Enter, Setting
 from parkingd.core.lot.registers import CLOSED, gate_key
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.state.merge_notes import weight_of
-from parkingd.protocol.api.commands import SetMode, SetSpaces
 from tests.support.lanes import DAY_MS, Clock, Lane, exchange, exchange_hellos, record, settle, take
 from tests.support.merge_situations import (
     CLOCKS,

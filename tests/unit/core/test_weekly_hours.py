@@ -5,12 +5,12 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.holidays import DATES_MAX, Holidays
 from parkingd.core.lot.timetables import Calendar, SiteTime, Timetable
 from parkingd.core.lot.weekly_hours import Weekly, hours_in, parse_rows, rows_text, stored_hours
 from parkingd.errors import UsageError
-from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.values.limits import TEXT_LENGTH_MAX
 from tests.sim.models.timetable_reference import wall_ms
 from tests.support.timetables import BERLIN

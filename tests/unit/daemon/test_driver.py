@@ -7,6 +7,10 @@ from unittest.mock import Mock, call
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import Command, Leave, ListPlates, ReadStatus, Track
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Entry, ImportResult, Status
 from parkingd.carpark.routing.import_steps import HURRY_MS, PART_ROWS
 from parkingd.core.time.ids import Now
 from parkingd.daemon import driver as driver_module
@@ -14,12 +18,9 @@ from parkingd.daemon.driver import NodeDriver
 from parkingd.daemon.execution import MANAGER_HANDLE
 from parkingd.errors import ConfigError
 from parkingd.node.node import Node
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import Command, Leave, ListPlates, ReadStatus, Track
 from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure, LocalBarriers, StorageFailed
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Entry, ImportResult, Outcome, Status
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.replication.push_pace import BATCH_EVENTS_MIN
 from parkingd.protocol.wire.messages import Address, Delta, Heartbeat, Run
 from parkingd.storage.current_store import BATCH_DELAY_S

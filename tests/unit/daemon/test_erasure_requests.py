@@ -4,11 +4,12 @@ from unittest.mock import Mock
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetPlate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.daemon.erasure_requests import ErasureRequests
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import ForgetPlate
 from parkingd.protocol.api.effects import Reply
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.storage.past_reader import PastReader
 
 ERASED = Change((), ())

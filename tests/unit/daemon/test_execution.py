@@ -5,10 +5,10 @@ from unittest.mock import Mock
 
 import pytest
 
+from parkingd.carpark.api.outcomes import Change
 from parkingd.daemon.execution import EffectExecutor
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.effects import Effects, Publish, Reply
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.values.limits import DELTA_BYTES_MAX
 from parkingd.protocol.wire.codec import encode
 from parkingd.protocol.wire.messages import Delta, Goodbye, Run

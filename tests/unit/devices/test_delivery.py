@@ -12,12 +12,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from parkingd.carpark.api.notify_commands import AddRecipient
 from parkingd.core.lot.devices import Devices, Recipient
 from parkingd.devices.notifications import service
 from parkingd.devices.notifications.result import Result
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified
-from parkingd.protocol.api.notify_commands import AddRecipient
 from tests.support.certificates import make_certificate
 from tests.support.inbox import inbox, received
 

@@ -4,14 +4,14 @@ import asyncio
 from dataclasses import replace
 from pathlib import Path
 
+from parkingd.carpark.api.commands import ApplyDevices
+from parkingd.carpark.api.outcomes import DeviceChangeList
 from parkingd.core.lot.devices import Devices, Endpoint
 from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.cameras.tables import read_cameras
 from parkingd.peers.secrets.sealing import KEYS_FILE, Sealer
-from parkingd.protocol.api.commands import ApplyDevices
-from parkingd.protocol.api.outcomes import DeviceChangeList
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status
 

@@ -4,10 +4,7 @@ from dataclasses import make_dataclass, replace
 
 import pytest
 
-from parkingd.core.lot.gates import FencingToken
-from parkingd.formats.documents.document_values import envelope, rfc3339
-from parkingd.formats.documents.documents import to_document, to_wire
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     Correct,
@@ -29,14 +26,17 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.outcomes import (
     ConflictList,
     Decision,
-    Failure,
     LogPage,
     UnmatchedList,
     VehicleList,
 )
+from parkingd.core.lot.gates import FencingToken
+from parkingd.formats.documents.document_values import envelope, rfc3339
+from parkingd.formats.documents.documents import to_document, to_wire
+from parkingd.protocol.api.outcome import Failure
 from tests.support.control_fake import NOON, NOON_MS, FakeNode
 from tests.support.sample_documents import Reading, Survey
 

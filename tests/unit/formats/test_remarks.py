@@ -5,6 +5,9 @@ import json
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.other_plates import just_read
+from parkingd.carpark.api.outcomes import Change
 from parkingd.cli.commands.device_trust import offered_certificates
 from parkingd.cli.text.render import as_table, as_tsv
 from parkingd.client.control.client import trouble_of
@@ -14,9 +17,7 @@ from parkingd.formats.control.control_wire import decode_reply, encode_reply
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import envelope
 from parkingd.formats.documents.documents import to_fields
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.other_plates import just_read
-from parkingd.protocol.api.outcomes import Change, Failure
+from parkingd.protocol.api.outcome import Failure
 
 CHANGE = Change((), (), ("repeated", just_read("QX71")), "done")
 

@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, Leave
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.carpark.operator.queries import warning_monitor
-from parkingd.protocol.api.commands import AskToEnter, Leave
 from parkingd.protocol.api.effects import Persist
-from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.context import denial_budget, journal
 from parkingd.protocol.replica import replica, request_expiry
 from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND

@@ -2,8 +2,8 @@
 
 import pytest
 
-from parkingd.protocol.api.access_commands import AddToken, RemoveToken
-from parkingd.protocol.api.commands import Command, ReadReplicas
+from parkingd.carpark.api.access_commands import AddToken, RemoveToken
+from parkingd.carpark.api.commands import Command, ReadReplicas
 from tests.support.scripted import Stage
 from tests.support.watching import beats
 

@@ -2,9 +2,7 @@
 
 import pytest
 
-from parkingd.carpark.routing import delegation
-from parkingd.core.time.ids import DOT_SEQ
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ImportRows,
     ReadLot,
     ReadStatus,
@@ -14,19 +12,13 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Entry, ImportResult, Lot, Status, Vehicle, VehicleList
+from parkingd.carpark.routing import delegation
+from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.facts import StorageSlow
-from parkingd.protocol.api.list_arguments import ImportRow
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
-    Entry,
-    ErrorCode,
-    Failure,
-    ImportResult,
-    Lot,
-    Status,
-    Vehicle,
-    VehicleList,
-)
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.outbox import STALL_WARNING, STORAGE_WARNING
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import (

@@ -2,9 +2,9 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import ReadLot, SetRule
-from parkingd.protocol.api.denials import WARNING_MISREAD_EXIT
-from parkingd.protocol.api.outcomes import Change, Lot
+from parkingd.carpark.api.commands import ReadLot, SetRule
+from parkingd.carpark.api.denials import WARNING_MISREAD_EXIT
+from parkingd.carpark.api.outcomes import Change, Lot
 from parkingd.protocol.replica.replica import FAST_PATH_EVENTS_MIN
 from parkingd.protocol.wire.messages import Delta, Pull, PullReply, Run
 from tests.support.counted_lot import UNREAD, unlike_plates

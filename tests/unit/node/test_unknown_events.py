@@ -10,6 +10,8 @@ from typing import Any
 import msgpack
 import pytest
 
+from parkingd.carpark.api.commands import Correct, ReadDigest
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import (
     ACCESS_ALLOWED,
     Body,
@@ -24,9 +26,8 @@ from parkingd.core.events.terms import Terms
 from parkingd.core.state.unknown_events import KIND_OUTSIDE_CHECKSUM_MIN
 from parkingd.core.time.hybrid import HybridClock
 from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
-from parkingd.protocol.api.commands import Correct, ReadDigest
+from parkingd.protocol.api.cluster_outcomes import Digest
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Digest
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.wire import event_arrays
 from parkingd.protocol.wire.layout import SEQ, layout

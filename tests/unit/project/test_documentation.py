@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 
 from parkingd import __version__
+from parkingd.carpark.api.commands import ReadStatus
+from parkingd.carpark.api.outcomes import Status
 from parkingd.cli.grammar import parsing
 from parkingd.cli.grammar.commands import COMMANDS, overview_page
 from parkingd.cli.grammar.journal_arguments import EVENT_VARIABLE, HOOK_FIELDS, variable_of
@@ -22,8 +24,6 @@ from parkingd.config import load_config
 from parkingd.config.options import OPTIONS, OTHER_VARIABLES
 from parkingd.formats.control.control_wire import CONTROL_VERSION
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.commands import ReadStatus
-from parkingd.protocol.api.outcomes import Status
 from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.disk.data_dir import IDENTITY_FORMAT
 from parkingd.storage.state.database_format import FORMAT

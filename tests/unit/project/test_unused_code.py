@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 EXEMPT = (
     "parkingd.client.interface.",  # The public interface.
     "parkingd.adapters.",  # Released programs import these names.
-    "parkingd.protocol.api.document_shapes.",  # These are looked up by the kind of a document.
+    "parkingd.carpark.api.document_shapes.",  # These are looked up by the kind of a document.
 )
 
 

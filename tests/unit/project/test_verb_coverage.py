@@ -15,14 +15,14 @@ from pathlib import Path
 import pytest
 
 import parkingd
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import VERBS
 from parkingd.cli.ctl import main
 from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.lot_arguments import GATE_NAME, SETTINGS
 from parkingd.client.car_park import Requests
 from parkingd.core.lot.registers import RULES
 from parkingd.errors import UsageError
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import VERBS
 from parkingd.web.api.openapi import openapi
 from tests.support.control_fake import running
 

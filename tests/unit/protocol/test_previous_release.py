@@ -3,9 +3,9 @@
 import msgpack
 import pytest
 
+from parkingd.carpark.api import other_plates
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
-from parkingd.protocol.api import other_plates
 from parkingd.protocol.api.device_refusals import certificate_offer
 from parkingd.protocol.replication.damage_repair import INCOMPLETE
 from parkingd.protocol.values.sent_drivers import SentDrivers

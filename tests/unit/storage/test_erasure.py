@@ -9,12 +9,12 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.carpark.api.commands import Correct, ForgetPlate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.erased import erased_key
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.errors import StorageError
-from parkingd.protocol.api.commands import Correct, ForgetPlate
 from parkingd.protocol.api.effects import Persist, StoredState
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import maintenance

@@ -8,13 +8,13 @@ from typing import Any
 
 import pytest
 
+from parkingd.carpark.api.commands import ReadJournal
 from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
-from parkingd.protocol.api.commands import ReadJournal
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.facts import Fact
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.lines import LineFilter, MovedLines, Occurrence
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore

@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Remove, Track
+from parkingd.carpark.api.outcomes import Change, Entry
 from parkingd.core.events.records import Stay, stay_cause
 from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.api.commands import Remove, Track
-from parkingd.protocol.api.outcomes import Change, Entry
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.storage.migrations.unfinished_merge import missing_entries
 from tests.sim.properties.strategies import pack_record

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.protocol.api.outcomes import Lot, Status
+from parkingd.carpark.api.outcomes import Lot, Status
 from parkingd.system.sdnotify import STATUS_EVERY_MS, ServiceManager, status_line
 
 USEC = 2_000_000

@@ -3,12 +3,12 @@
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from parkingd.carpark.api.outcomes import GateRow, weekly_hours
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_RELEASED, is_balanced
 from parkingd.core.lot.timetables import SiteTime
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import NodeWarning, Value, WarningKind
-from parkingd.protocol.api.outcomes import GateRow, weekly_hours
 from parkingd.protocol.cluster.gates.claims import Claims
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext

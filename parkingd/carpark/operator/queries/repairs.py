@@ -10,6 +10,7 @@ meanwhile. So it never delays heartbeats, however many cars are inside.
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from parkingd.carpark.api.outcomes import ConflictList, UnmatchedList, UnmatchedRow, VehicleRow
 from parkingd.carpark.operator.queries.status import StatusQueries
 from parkingd.core.cars.unmatched import UNREAD_COST, may_have_been, unmatched_exits
 from parkingd.core.events.records import RequestEffect, dot_of, effect_dot
@@ -17,7 +18,6 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import index_of, search
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot
-from parkingd.protocol.api.outcomes import ConflictList, UnmatchedList, UnmatchedRow, VehicleRow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 

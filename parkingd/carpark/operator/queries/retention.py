@@ -7,10 +7,10 @@ vector to this process holds back everything.
 
 from collections.abc import Callable, Mapping
 
+from parkingd.carpark.api.replica_outcomes import TOMBSTONES_COUNTED_MAX, Retained
 from parkingd.core.cars.stay_table import find_by_dot
 from parkingd.core.cars.stays import Stays
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.replica_outcomes import TOMBSTONES_COUNTED_MAX, Retained
 from parkingd.protocol.replica.replica import Replica
 
 

@@ -12,6 +12,7 @@ Once a minute the monitor also expires the journal lines that are past their ret
 from collections.abc import Callable
 from typing import Final
 
+from parkingd.carpark.api.outcomes import GateRow
 from parkingd.carpark.health.site import Assessment
 from parkingd.carpark.operator.queries.gate_rows import UNOWNED, GateRows
 from parkingd.carpark.operator.queries.status import StatusQueries
@@ -19,7 +20,6 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
-from parkingd.protocol.api.outcomes import GateRow
 from parkingd.protocol.context.node_context import NodeContext
 
 EXPIRY_MS: Final = 60_000

@@ -1,5 +1,6 @@
 """The responses that describe an exit which is already recorded."""
 
+from parkingd.carpark.api.outcomes import Exit
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
@@ -14,9 +15,6 @@ from parkingd.core.events.records import (
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     Dot,
-)
-from parkingd.protocol.api.outcomes import (
-    Exit,
 )
 
 MATCHED_WORDS = {MATCHED_NONE: "none", MATCHED_EXACT: "exact", MATCHED_CONFLICT: "conflict"}

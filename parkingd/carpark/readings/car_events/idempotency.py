@@ -7,7 +7,7 @@ from parkingd.core.events.records import VERB_REREAD, RequestEffect
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState
-from parkingd.protocol.api.outcomes import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 
 WARNING_REPEATED: Final = "repeated"
 """The request is a duplicate, so nothing new was recorded."""

@@ -11,6 +11,7 @@ The unknown character of a partial reading (`partial_key`) is compared like a wr
 from functools import partial
 from typing import Final
 
+from parkingd.carpark.api import other_plates
 from parkingd.carpark.readings.car_events.plate_keys import key_of, readable_key
 from parkingd.core.cars.list_matches import matches_of, similar_blocked
 from parkingd.core.events.records import NO_EXTRA, VERB_REREAD
@@ -27,7 +28,6 @@ from parkingd.core.plates.normalization import (
 from parkingd.core.plates.similarity import folded, plate_distance
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api import other_plates
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.lines import LIKE
 

@@ -17,6 +17,11 @@ from enum import Enum, auto
 from functools import partial
 from typing import Final, NamedTuple
 
+from parkingd.carpark.api.reading_warnings import (
+    WARNING_PASSAGE_ENDED,
+    WARNING_READ_AGAIN,
+    WARNING_SUPERSEDED,
+)
 from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
 from parkingd.carpark.readings.car_events.legs import (
     Leg,
@@ -34,12 +39,7 @@ from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.outcomes import Failure
-from parkingd.protocol.api.reading_warnings import (
-    WARNING_PASSAGE_ENDED,
-    WARNING_READ_AGAIN,
-    WARNING_SUPERSEDED,
-)
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
 from parkingd.protocol.wire.messages import Passage

@@ -7,7 +7,7 @@ from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 
 if TYPE_CHECKING:  # parkingd-ctl loads this module, and need not load the commands.
-    from parkingd.protocol.api.list_arguments import ImportRow
+    from parkingd.carpark.api.list_arguments import ImportRow
 
 _new_hash: Final = blake2b(digest_size=REQUEST_ID_BYTES).copy
 

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
-from parkingd.protocol.api.outcomes import CandidateList, CandidateRow
 from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT

@@ -24,7 +24,7 @@ from itertools import accumulate
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.outcomes import ONLY_DISK, PastState
+from parkingd.protocol.api.cluster_outcomes import ONLY_DISK, PastState
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.history.journal_sync.sync_context import RETRY_MS, SyncContext
 from parkingd.protocol.members import Member

@@ -18,10 +18,10 @@ from typing import Final, NamedTuple
 
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import plate_distance
-from parkingd.protocol.api.arguments import WALL_MS_MAX
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS, RECOUNTED
 from parkingd.protocol.context.journal import MORE
 from parkingd.protocol.values.lines import AFTER, AHEAD, MISSED_EXIT, MOVED, WAS
+from parkingd.protocol.wire.checks import WALL_MS_MAX
 
 VERDICT: Final = "verdict"
 """The detail key of a stored verdict."""

@@ -4,25 +4,18 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.carpark.api import access_commands as asks
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import VERBS, Command, ReadLog
+from parkingd.carpark.api.outcomes import Change, Revocation, Token, TokenList, UserLink, UserList
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.events.records import NO_EXTRA
 from parkingd.core.lot import access
 from parkingd.core.lot.access import digest_of, id_of, token_grant
 from parkingd.core.lot.agreed_log import EMPTY
-from parkingd.protocol.api import access_commands as asks
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import VERBS, Command, ReadLog
 from parkingd.protocol.api.facts import ActionTaken, Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Failure,
-    Revocation,
-    Token,
-    TokenList,
-    UserLink,
-    UserList,
-)
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.replica.replica import head_after
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warns

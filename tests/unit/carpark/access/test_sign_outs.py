@@ -2,9 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api import access_commands as asks
+from parkingd.carpark.api.outcomes import Change, UserLink
 from parkingd.core.lot import access
-from parkingd.protocol.api import access_commands as asks
-from parkingd.protocol.api.outcomes import Change, Failure, UserLink
+from parkingd.protocol.api.outcome import Failure
 from tests.support.scripted import Box, Stage
 
 ANNA, OTHER = access.id_of(b"anna-one"), access.id_of(b"anna-two")

@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import RecordExit, SetRule, UnlistPlate
+from parkingd.carpark.api.outcomes import Change, Exit
 from parkingd.core.events.terms import Terms
-from parkingd.protocol.api.commands import RecordExit, SetRule, UnlistPlate
-from parkingd.protocol.api.outcomes import Change, Exit
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.watching import serves

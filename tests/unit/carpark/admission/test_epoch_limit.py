@@ -2,9 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.core.lot.gates import FencingToken
-from parkingd.protocol.api.commands import AskToEnter
-from parkingd.protocol.api.outcomes import Decision, ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.limits import EPOCH_SEEN_MAX, EPOCH_UNKNOWN_MAX
 from tests.support.scripted import Box
 from tests.support.watching import serves

@@ -6,10 +6,10 @@ from itertools import count
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
+from parkingd.carpark.api.commands import ForgetMember, Leave, ReadLot, SetRule, SetSpaces
+from parkingd.carpark.api.outcomes import Change, Lot
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Lot
 from parkingd.protocol.wire.messages import Pull, Unreachable
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
 from tests.support.watching import ask_in, decision, serves, state, wait_until, warns

@@ -4,10 +4,7 @@ from unittest.mock import patch
 
 import pytest
 
-from parkingd.carpark.operator import group_settings
-from parkingd.core.events.terms import Terms
-from parkingd.core.state import group_counts
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     ForgetPlate,
     ListPlates,
@@ -15,8 +12,12 @@ from parkingd.protocol.api.commands import (
     SetLimit,
     SetRule,
 )
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Change, Decision, Failure, ImportResult, Lot
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change, Decision, ImportResult, Lot
+from parkingd.carpark.operator import group_settings
+from parkingd.core.events.terms import Terms
+from parkingd.core.state import group_counts
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import Passage
 from parkingd.storage.history.journal import line_document
 from tests.support.counted_lot import BOTH_WAYS, PLATES, unlike_plates

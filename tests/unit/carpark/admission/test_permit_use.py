@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetPlate, ReadLot, SetGroupSpaces
+from parkingd.carpark.api.outcomes import Change, Lot
 from parkingd.core.events.terms import Terms
 from parkingd.devices.mqtt.events import without_plates
-from parkingd.protocol.api.commands import ForgetPlate, ReadLot, SetGroupSpaces
-from parkingd.protocol.api.outcomes import Change, Lot
 from parkingd.storage.history.journal import line_document
 from tests.support.counted_lot import BOTH_WAYS, LOOP_OUT, PLATES, UNREAD, CountedLot
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane

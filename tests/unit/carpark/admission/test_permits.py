@@ -2,9 +2,7 @@
 
 import pytest
 
-from parkingd.core.events.kinds import Setting
-from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     BackOut,
     Command,
@@ -19,16 +17,11 @@ from parkingd.protocol.api.commands import (
     UnblockPlate,
     UnlistPlate,
 )
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Decision,
-    Entry,
-    ErrorCode,
-    Exit,
-    Failure,
-    Lot,
-)
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit, Lot
+from parkingd.core.events.kinds import Setting
+from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Passage
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.scripted import Stage

@@ -4,12 +4,12 @@ from unittest.mock import patch
 
 import pytest
 
+from parkingd.carpark.api.commands import ReadLot
+from parkingd.carpark.api.outcomes import Lot
 from parkingd.core.count.stack import VisitStack
 from parkingd.core.events.terms import Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.core.state import freed_places
-from parkingd.protocol.api.commands import ReadLot
-from parkingd.protocol.api.outcomes import Lot
 from tests.support.counted_lot import BOTH_WAYS, PLATES, UNREAD, unlike_plates
 from tests.support.limited_lot import FULL, OK, Company, admitted, rush
 from tests.support.ruled_lots import put

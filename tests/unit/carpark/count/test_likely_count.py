@@ -2,8 +2,8 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import CameraView
 from parkingd.core.time.hybrid import HOUR
-from parkingd.protocol.api.commands import CameraView
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.journal import count_change
 from tests.support.counted_lot import BOTH_WAYS, ENTRANCE, PLATES, UNREAD, CountedLot, unlike_plates

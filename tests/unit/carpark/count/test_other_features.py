@@ -2,8 +2,8 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.core.lot.horizon import horizon_of
-from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.journal import count_change
 from tests.support.counted_lot import LOOP_OUT, PLATES, UNREAD, CountedLot

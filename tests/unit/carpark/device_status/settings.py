@@ -2,9 +2,9 @@
 
 from typing import Any
 
+from parkingd.carpark.api.commands import ApplyDevices
+from parkingd.carpark.api.outcomes import DeviceChangeList
 from parkingd.devices.file import read_file
-from parkingd.protocol.api.commands import ApplyDevices
-from parkingd.protocol.api.outcomes import DeviceChangeList
 from tests.support.scripted import Box
 from tests.support.watching import status
 

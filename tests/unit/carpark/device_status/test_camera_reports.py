@@ -4,12 +4,12 @@ from typing import Any
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetMember, ForgetPlate, ReadCameras
+from parkingd.carpark.api.outcomes import CameraList, CameraRow, Change
 from parkingd.carpark.device_status import contacts
-from parkingd.protocol.api.commands import ForgetMember, ForgetPlate, ReadCameras
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured, PortsProbed
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change
 from parkingd.protocol.wire.messages import DeviceAck, DeviceReport
 from tests.support.scripted import Box, Stage
 from tests.support.steps import renew

@@ -6,18 +6,13 @@ from typing import Any
 
 import pytest
 
+from parkingd.carpark.api.commands import ExportDevices, ReadCameras, ReadDevices, SetGates
+from parkingd.carpark.api.outcomes import CameraList, Change, DeviceFile, DeviceList
 from parkingd.core.lot.chunked_registers import ChunkedRegisters
 from parkingd.errors import LocalError
-from parkingd.protocol.api.commands import ExportDevices, ReadCameras, ReadDevices, SetGates
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured, MergePermitted
-from parkingd.protocol.api.outcomes import (
-    CameraList,
-    Change,
-    DeviceFile,
-    DeviceList,
-    Failure,
-)
+from parkingd.protocol.api.outcome import Failure
 from tests.support.scripted import Box, Stage
 from tests.unit.carpark.device_status.settings import apply, command
 

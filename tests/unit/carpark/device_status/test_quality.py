@@ -4,8 +4,8 @@ from random import Random
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, CameraView, ReadCameras
-from parkingd.protocol.api.outcomes import CameraList
+from parkingd.carpark.api.commands import AskToEnter, CameraView, ReadCameras
+from parkingd.carpark.api.outcomes import CameraList
 from tests.unit.carpark.device_status.settings import faults
 from tests.unit.carpark.lanes.site import IN, OUT, Site
 

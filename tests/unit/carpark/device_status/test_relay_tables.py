@@ -2,10 +2,11 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ExportDevices, ReadLog
+from parkingd.carpark.api.outcomes import DeviceChangeList, DeviceFile
 from parkingd.carpark.operator import device_settings
 from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import ExportDevices, ReadLog
-from parkingd.protocol.api.outcomes import DeviceChangeList, DeviceFile, Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.storage.history.journal import line_document
 from tests.support.scripted import Stage
 from tests.unit.carpark.device_status.settings import apply, command

@@ -2,12 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import SetMode, SetSpaces
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.device_status.signs import LAST_LIT_MS, LIT_MS, READ_MS, RENEW_MS
-from parkingd.protocol.api.commands import SetMode, SetSpaces
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import CheckSign, SignOrder
 from parkingd.protocol.api.facts import EndpointChecked
-from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box, Stage
 from tests.support.spare_machines import connect, spare
 from tests.support.timetables import BERLIN, MONDAY, do, leap, set_hours

@@ -13,15 +13,15 @@ from collections import Counter
 from dataclasses import replace
 from typing import ClassVar
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import Leave, SetRule, Track
+from parkingd.carpark.api.notify_commands import AddRecipient
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.protocol.api import facts
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import Leave, SetRule, Track
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault, Cause
 from parkingd.protocol.api.effects import Notify, Pulse
 from parkingd.protocol.api.facts import Content
-from parkingd.protocol.api.notify_commands import AddRecipient
 from parkingd.protocol.wire.reports import ApiPort
 from tests.support.checkpoint import Checkpoint
 from tests.support.scripted import Box, Stage

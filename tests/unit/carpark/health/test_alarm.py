@@ -5,13 +5,13 @@ from datetime import date, timedelta
 
 import pytest
 
+from parkingd.carpark.api.commands import Leave, SetRule
+from parkingd.carpark.api.notify_commands import CheckRecipient
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.registers import TIME_ZONE
 from parkingd.core.time.zones import month_and_day
-from parkingd.protocol.api.commands import Leave, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured, StorageSlow
-from parkingd.protocol.api.notify_commands import CheckRecipient
 from tests.unit.carpark.device_status.settings import apply
 from tests.unit.carpark.health.car_park import CAMERA_HOSTS, PEOPLE, A, B, CarPark
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import SetRule
 from parkingd.carpark.device_status.machines import ASKED_MS
 from parkingd.carpark.health.site import SETTLE_MS
-from parkingd.protocol.api.commands import SetRule
 from parkingd.protocol.api.device_refusals import CAMERA, BarrierFault
 from parkingd.protocol.api.facts import (
     BarrierAnswered,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import SetRule
+from parkingd.carpark.api.commands import SetRule
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import Content, DeviceContact, DevicesConfigured
 from tests.support.watching import status

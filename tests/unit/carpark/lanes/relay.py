@@ -2,12 +2,12 @@
 
 from typing import NamedTuple
 
+from parkingd.carpark.api.commands import ApplyDevices, AskToEnter, DeviceTables
+from parkingd.carpark.api.outcomes import Decision, Exit
 from parkingd.core.lot.device_tables import text_of
-from parkingd.protocol.api.commands import ApplyDevices, AskToEnter, DeviceTables
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, Pulse
 from parkingd.protocol.api.facts import BarrierAnswered
-from parkingd.protocol.api.outcomes import Decision, Exit
 from tests.support.scripted import Box, Stage
 
 ID, OTHER_ID = b"1" * 16, b"2" * 16

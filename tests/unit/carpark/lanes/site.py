@@ -4,15 +4,16 @@ from dataclasses import asdict
 from itertools import count
 from typing import Any
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices, DeviceTables, ReadCameras, SetRule
+from parkingd.carpark.api.outcomes import CameraList, CameraRow, Change
 from parkingd.core.lot.device_tables import text_of
 from parkingd.devices.camera_contacts import contact_of
 from parkingd.formats.cameras.readings import Car
 from parkingd.formats.cameras.registry import CameraRegistry
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices, DeviceTables, ReadCameras, SetRule
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured
-from parkingd.protocol.api.outcomes import CameraList, CameraRow, Change, Failure
+from parkingd.protocol.api.outcome import Failure
 from tests.support.scripted import Box, Stage
 from tests.unit.carpark.lanes.relay import Relay
 from tests.unit.formats.cameras.samples import unifi

@@ -5,8 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, DismissDriver, LetIn, PulseGate, SetRule
-from parkingd.protocol.api.outcomes import Change, Failure, Outcome
+from parkingd.carpark.api.commands import AskToEnter, DismissDriver, LetIn, PulseGate, SetRule
+from parkingd.carpark.api.outcomes import Change
+from parkingd.protocol.api.outcome import Failure, Outcome
 from tests.support.scripted import Box
 from tests.support.steps import silence
 from tests.unit.carpark.lanes.relay import ID, lane

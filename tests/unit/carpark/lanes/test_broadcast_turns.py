@@ -4,15 +4,16 @@ from itertools import count
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ForgetPlate, SetRule
+from parkingd.carpark.api.late_requests import UNATTENDED_MS
+from parkingd.carpark.api.outcomes import Change, Decision, Entry
+from parkingd.carpark.api.reading_warnings import WARNING_OPPOSITE
 from parkingd.carpark.lanes import broadcasts
 from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER, SPREAD_MS, Announcements
 from parkingd.carpark.lanes.broadcasts import LAST_TURN_MS, REJOIN_MS
 from parkingd.carpark.lanes.pulses import TURN_MS
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ForgetPlate, SetRule
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, Failure, Outcome
-from parkingd.protocol.api.reading_warnings import WARNING_OPPOSITE
-from parkingd.protocol.context.late_requests import UNATTENDED_MS
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.wire.messages import Approach, ApproachSeen
 from tests.support.scripted import Box, Stage
 

@@ -4,8 +4,8 @@ from itertools import count
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.lanes.pulses import TURN_MS
-from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.wire.messages import ApproachSeen
 from tests.support.scripted import Box
 from tests.unit.carpark.lanes.site import IN, OUT, STREET, Site

@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.outcomes import Change, Decision
 from parkingd.formats.cameras.formats import FORMATS
 from parkingd.formats.documents.disclosure import without_other_plates
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.outcomes import Change, Decision
 from tests.unit.carpark.lanes.site import IN, OUT, Site
 from tests.unit.formats.cameras.lane import Lane, one_way
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import RecordExit
 from parkingd.client.control.client import daemon_s
 from parkingd.control.calls import ANSWER_S
-from parkingd.protocol.api.commands import RecordExit
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.wire.messages import Opened, Opening
 from tests.support.watching import status

@@ -2,11 +2,11 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.formats.cameras.frigate import OBJECTS_MAX
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.outcome import Failure
 from tests.unit.carpark.lanes.site import STREET, Site
 
 pytestmark = pytest.mark.slow

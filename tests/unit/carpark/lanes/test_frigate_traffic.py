@@ -5,9 +5,9 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car
-from parkingd.protocol.api.command_parsing import parse_command
 from tests.support.frigate import LENSES, ZONE_M, Frigate, Published, approach, drive, stand
 from tests.unit.carpark.lanes.site import STREET, Site
 

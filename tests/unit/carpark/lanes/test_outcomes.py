@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     DismissDriver,
     ForgetPlate,
@@ -13,8 +13,9 @@ from parkingd.protocol.api.commands import (
     RecordExit,
     SetRule,
 )
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.api.facts import BarrierAnswered, StorageFailed, StorageRecovered
-from parkingd.protocol.api.outcomes import Change, Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import (
     Delta,
     EnterAnswer,

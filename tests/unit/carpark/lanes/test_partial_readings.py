@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.core.plates.normalization import REGION_MARK, is_unreadable, partial_key
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     BackOut,
     CameraView,
@@ -12,7 +11,8 @@ from parkingd.protocol.api.commands import (
     SetRule,
     Track,
 )
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
+from parkingd.core.plates.normalization import REGION_MARK, is_unreadable, partial_key
 from parkingd.protocol.wire.messages import DelegatedRequest, EnterAsk, Passage
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.watching import serves

@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import CheckDevice, SetMode
 from parkingd.carpark.lanes.relays import CHECK_MS
 from parkingd.core.lot.devices import STILL_SEALED
-from parkingd.protocol.api.commands import CheckDevice, SetMode
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.facts import BarrierAnswered
 from tests.support.watching import status

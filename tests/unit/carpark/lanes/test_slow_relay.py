@@ -4,8 +4,8 @@ from itertools import pairwise
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, SetMode
 from parkingd.carpark.lanes.pulses import HOLD_MS
-from parkingd.protocol.api.commands import AskToEnter, SetMode
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Pulse
 from parkingd.protocol.api.facts import BarrierAnswered, LocalBarriers

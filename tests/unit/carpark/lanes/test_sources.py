@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import AskToEnter
+from parkingd.carpark.api.outcomes import Change, Decision
 from parkingd.core.plates.normalization import legacy_key, normalise_plate
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import AskToEnter
-from parkingd.protocol.api.outcomes import Change, Decision
 from tests.unit.carpark.lanes.site import IN, OUT, STREET, YARD, Site
 
 UHF = "E2801160600002054CC2096"

@@ -4,13 +4,13 @@ from itertools import count
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices, DeviceTables
+from parkingd.carpark.api.outcomes import Change, DeviceList, EndpointList
 from parkingd.core.lot.device_tables import text_of
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices, DeviceTables
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import BarrierOrder, Pulse
 from parkingd.protocol.api.facts import BarrierAnswered
-from parkingd.protocol.api.outcomes import Change, DeviceList, EndpointList
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status
 from tests.unit.carpark.health.car_park import CarPark

@@ -2,13 +2,13 @@
 
 from dataclasses import replace
 
+from parkingd.carpark.api.commands import Leave
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.device_status.exchange import GRACE_MS
 from parkingd.carpark.notifications.timing import QUIET_MS
-from parkingd.protocol.api.commands import Leave
 from parkingd.protocol.api.effects import DeviceOrder, Notify
 from parkingd.protocol.api.facts import BarrierAnswered, MachineWarnings, Notified
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Box, Stage
 from tests.unit.carpark.notifications.requests import adding
 

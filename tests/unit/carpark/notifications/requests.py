@@ -1,8 +1,8 @@
 """The requests that the tests of notifications share."""
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.notify_commands import AddRecipient
 from parkingd.core.lot.devices import Recipient
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.notify_commands import AddRecipient
 
 
 def adding(name, **options):

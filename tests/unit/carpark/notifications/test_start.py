@@ -2,14 +2,14 @@
 
 import pytest
 
+from parkingd.carpark.api.access_commands import AddToken
+from parkingd.carpark.api.commands import Leave
+from parkingd.carpark.api.outcomes import Change, Token
 from parkingd.carpark.notifications import messages
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.core.time.zones import DAY_MS
-from parkingd.protocol.api.access_commands import AddToken
-from parkingd.protocol.api.commands import Leave
 from parkingd.protocol.api.facts import EndpointChecked
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Token
 from parkingd.protocol.wire.messages import DeviceReport, PullReply
 from tests.support.watching import warns
 from tests.unit.carpark.device_status.settings import apply

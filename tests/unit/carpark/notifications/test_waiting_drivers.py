@@ -4,13 +4,13 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.notifications.channel import BURST
 from parkingd.carpark.notifications.waiting_drivers import SAME_PLATE_MS, STRANGERS_MAX
 from parkingd.core.lot.recipients import NOTIFY, recipients_in
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.effects import Notify
 from parkingd.protocol.api.facts import Notified, OfficeOpened
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.values.sent_drivers import MARKS_MAX, SentDrivers
 from parkingd.protocol.wire.messages import DeviceReport, Opened
 from parkingd.protocol.wire.reports import WaitingDriver

@@ -3,13 +3,14 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ForgetMember, MoveTicket, ReadList
+from parkingd.carpark.api.outcomes import Change, ImportResult
 from parkingd.core.cars.key_entries import is_independent
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.levels import LEVEL_MIN, level_key
 from parkingd.formats.documents.documents import to_wire
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ForgetMember, MoveTicket, ReadList
-from parkingd.protocol.api.outcomes import Change, Failure, ImportResult
+from parkingd.protocol.api.outcome import Failure
 from tests.support.ruled_lots import lot_with
 from tests.support.tickets import PLATE, Diary, codes, items
 

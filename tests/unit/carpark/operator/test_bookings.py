@@ -2,13 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import MoveTicket, UnlistPlate
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.events.terms import Booking, Terms
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.documents.document_values import rfc3339
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import MoveTicket, UnlistPlate
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.replication.rerecording import _body_of
 from parkingd.protocol.wire import checks
 from tests.sim.models.entrances import Entrances

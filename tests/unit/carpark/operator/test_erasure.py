@@ -5,16 +5,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from parkingd.carpark.operator import erasure
-from parkingd.carpark.operator.list_writes import STILL_ERASED
-from parkingd.core.events import kinds as ev
-from parkingd.core.events.erased import erased_key, erasure_register
-from parkingd.core.events.records import dot_of
-from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.core.state.lot_state import LotState
-from parkingd.core.time.hybrid import from_ms
-from parkingd.core.time.ids import DOT_SEQ
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Correct,
     ForgetPlate,
     ImportRows,
@@ -29,16 +20,19 @@ from parkingd.protocol.api.commands import (
     Track,
     UnlistPlate,
 )
-from parkingd.protocol.api.list_arguments import ImportRow, ListRow
+from parkingd.carpark.api.list_arguments import ImportRow, ListRow
+from parkingd.carpark.api.outcomes import Change, Entry, Exit, ImportResult
+from parkingd.carpark.operator import erasure
+from parkingd.carpark.operator.list_writes import STILL_ERASED
+from parkingd.core.events import kinds as ev
+from parkingd.core.events.erased import erased_key, erasure_register
+from parkingd.core.events.records import dot_of
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.core.state.lot_state import LotState
+from parkingd.core.time.hybrid import from_ms
+from parkingd.core.time.ids import DOT_SEQ
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Entry,
-    ErrorCode,
-    Exit,
-    Failure,
-    ImportResult,
-)
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Delta
 from tests.support.rows import ROW_PLATE
 from tests.support.scripted import WALL_MS, Box, Stage

@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.core.lot.hand_count import HandCount
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     BackOut,
     ReadLot,
@@ -14,7 +13,9 @@ from parkingd.protocol.api.commands import (
     SetRule,
     SetSpaces,
 )
-from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, Lot, SettingList
+from parkingd.carpark.api.outcomes import Change, Decision, Lot, SettingList
+from parkingd.core.lot.hand_count import HandCount
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.context.journal import count_change
 
 PLATES = ("KAPI314", "OLXY77", "BMW5208", "HHZ9")

@@ -2,8 +2,8 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetPlate, MoveTicket, UnlistPlate
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.commands import ForgetPlate, MoveTicket, UnlistPlate
+from parkingd.carpark.api.outcomes import Change
 from tests.sim.models.entrances import Entrances
 from tests.support.ruled_lots import lot_with
 from tests.support.scripted import Stage

@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.core.plates.normalization import REGION_MARK
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ForgetPlate,
     ListPlate,
     ListPlates,
@@ -15,17 +14,17 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     UnlistPlate,
 )
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import (
     Change,
     Decision,
-    ErrorCode,
-    Failure,
     ImportResult,
     ListedRow,
     Lot,
     SettingList,
 )
+from parkingd.core.plates.normalization import REGION_MARK
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from tests.support.rows import LISTED_TIME, ROW_PLATE
 from tests.support.scripted import Box, Stage
 from tests.support.watching import ask_in, decision, serves, wait_until

@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.core.lot.registers import Thresholds
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     NameGate,
@@ -16,18 +15,18 @@ from parkingd.protocol.api.commands import (
     SetThreshold,
     Track,
 )
-from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.outcomes import (
     Change,
     Entry,
-    ErrorCode,
-    Failure,
     LogPage,
     Lot,
     SettingChange,
     SettingList,
     SettingRow,
 )
+from parkingd.core.lot.registers import Thresholds
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from tests.support.rows import LOG_DETAIL
 from tests.support.scripted import Box, Stage
 from tests.support.watching import REQUEST, enter, gates_are_settled, rows, serves, warns

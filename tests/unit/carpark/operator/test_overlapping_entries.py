@@ -2,9 +2,9 @@
 
 import pytest
 
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ForgetPlate, MoveTicket
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ForgetPlate, MoveTicket
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.values.lines import MOVED_TO
 from tests.support.ruled_lots import enter, lot_with
 from tests.support.scripted import Stage

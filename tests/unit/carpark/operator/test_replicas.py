@@ -4,11 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, ForgetMember, ReadReplicas
+from parkingd.carpark.api.outcomes import Change
+from parkingd.carpark.api.replica_outcomes import TOMBSTONES_COUNTED_MAX, ReplicaList
 from parkingd.carpark.operator.queries.replicas import REFRESH_MS
-from parkingd.protocol.api.commands import AskToEnter, ForgetMember, ReadReplicas
 from parkingd.protocol.api.facts import LinkFailure
-from parkingd.protocol.api.outcomes import Change
-from parkingd.protocol.api.replica_outcomes import TOMBSTONES_COUNTED_MAX, ReplicaList
 from parkingd.protocol.context.delivery_paths import RANGES_MAX
 from parkingd.protocol.wire.messages import Delta, Pull, RootAnswer, Want
 from tests.support.scripted import PUB_PORT, Box, Stage

@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.carpark.operator.queries import status
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ForgetMember,
     ImportRows,
     ReadLog,
@@ -17,9 +16,8 @@ from parkingd.protocol.api.commands import (
     WaitFor,
     Where,
 )
-from parkingd.protocol.api.list_arguments import Condition, ImportRow
-from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.list_arguments import Condition, ImportRow
+from parkingd.carpark.api.outcomes import (
     Change,
     Entry,
     Exit,
@@ -32,6 +30,8 @@ from parkingd.protocol.api.outcomes import (
     VehicleList,
     Wait,
 )
+from parkingd.carpark.operator.queries import status
+from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import Pull, PullReply
 from tests.support.rows import LOG_PLATE, LOG_TYPE, ROW_CONFLICT, ROW_DOT, ROW_GATE, ROW_PLATE

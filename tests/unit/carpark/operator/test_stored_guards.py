@@ -2,18 +2,18 @@
 
 import pytest
 
-from parkingd.core.events.kinds import Enter, Event, Exit, Setting
-from parkingd.core.events.terms import Terms
-from parkingd.core.lot.agreed_log import AGREED, EMPTY
-from parkingd.core.lot.levels import LEVEL
-from parkingd.core.lot.registers import GUARD_REASON
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Command,
     ReadLot,
     ReadSettings,
     SetRule,
 )
-from parkingd.protocol.api.outcomes import Outcome
+from parkingd.core.events.kinds import Enter, Event, Exit, Setting
+from parkingd.core.events.terms import Terms
+from parkingd.core.lot.agreed_log import AGREED, EMPTY
+from parkingd.core.lot.levels import LEVEL
+from parkingd.core.lot.registers import GUARD_REASON
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.replica.replica import head_after
 from tests.support.ruled_lots import enter
 from tests.support.scripted import Box, Stage

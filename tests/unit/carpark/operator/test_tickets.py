@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.errors import UsageError
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ForgetPlate,
     LetIn,
     ListPlates,
@@ -11,8 +10,10 @@ from parkingd.protocol.api.commands import (
     ReadLot,
     SetGroupSpaces,
 )
-from parkingd.protocol.api.list_arguments import ListRow, entry_row
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, ImportResult, Lot
+from parkingd.carpark.api.list_arguments import ListRow, entry_row
+from parkingd.carpark.api.outcomes import Change, ImportResult, Lot
+from parkingd.errors import UsageError
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.replication.rerecording import _listing
 from parkingd.protocol.values.limits import ENTRIES_MAX
 from tests.support.list_desk import remarks, table

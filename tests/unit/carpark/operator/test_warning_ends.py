@@ -2,8 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ReadLog, SetMode, SetSpaces
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import Setting
-from parkingd.protocol.api.commands import ReadLog, SetMode, SetSpaces
 from parkingd.protocol.api.facts import (
     Candidate,
     ConnectionFailed,
@@ -14,7 +15,6 @@ from parkingd.protocol.api.facts import (
     StorageRecovered,
 )
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.cluster.lifecycle.founding import MISMATCH_MS
 from parkingd.protocol.wire.messages import Address, Hello, RootQuery
 from tests.support.scripted import Box, Stage

@@ -2,12 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Command, Correct, ImportRows, RecordExit, Track
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Change, Entry, ImportResult
 from parkingd.carpark.readings.car_events.row_ids import row_request
 from parkingd.core.events.records import time_of
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.protocol.api.commands import Command, Correct, ImportRows, RecordExit, Track
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Change, Entry, ImportResult
 from tests.sim.engine.disk import Image
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until

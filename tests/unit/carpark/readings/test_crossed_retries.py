@@ -2,8 +2,8 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import Remove, Track
-from parkingd.protocol.api.outcomes import Change, Entry
+from parkingd.carpark.api.commands import Remove, Track
+from parkingd.carpark.api.outcomes import Change, Entry
 from tests.support.scripted import Box, Stage
 
 FIRST, SECOND = b"1" * 16, b"2" * 16

@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Command,
     Correct,
     ImportRows,
@@ -13,17 +13,9 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Entry,
-    ErrorCode,
-    Exit,
-    Failure,
-    ImportResult,
-    Lot,
-    Vehicle,
-)
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Change, Entry, Exit, ImportResult, Lot, Vehicle
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.clock import cluster_clock, lower_bound
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from parkingd.protocol.replication import tombstone_collector

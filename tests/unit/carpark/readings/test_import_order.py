@@ -2,13 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import BackOut, Correct, ImportRows, Remove
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Change, ImportResult, SkippedRows
 from parkingd.carpark.readings.imports import BATCH_GAP_MS
 from parkingd.core.events.records import stay_since_ms
 from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
-from parkingd.protocol.api.commands import BackOut, Correct, ImportRows, Remove
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Change, ImportResult, SkippedRows
 from tests.support.scripted import Box, Stage
 
 

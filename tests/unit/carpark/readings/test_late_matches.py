@@ -4,9 +4,10 @@ import os
 
 import pytest
 
-from parkingd.protocol.api.commands import ReadUnmatched, Remove
+from parkingd.carpark.api.commands import ReadUnmatched, Remove
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.api.facts import DevicesConfigured
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import SnapshotRequest
 from tests.support.counted_lot import CountedLot, unlike_plates
 from tests.support.rows import ROW_DOT

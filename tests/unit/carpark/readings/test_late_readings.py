@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Correct, RecordExit, Track
+from parkingd.carpark.api.outcomes import Change, Entry, Exit
 from parkingd.carpark.readings.late_readings import WAIT_MS_MAX
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.protocol.api.commands import Correct, RecordExit, Track
-from parkingd.protocol.api.outcomes import Change, Entry, Exit
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until
 from tests.unit.protocol.clock.wrong_clocks import (

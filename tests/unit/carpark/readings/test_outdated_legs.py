@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import BackOut, Remove, Track
+from parkingd.carpark.api.outcomes import Change, Entry
 from parkingd.carpark.reconcile import disputed_passages
-from parkingd.protocol.api.commands import BackOut, Remove, Track
-from parkingd.protocol.api.outcomes import Change, Entry
 from parkingd.protocol.wire.messages import Passage
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until

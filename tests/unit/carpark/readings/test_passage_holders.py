@@ -2,14 +2,14 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, ForgetPlate
+from parkingd.carpark.api.outcomes import Change, Decision
 from parkingd.carpark.readings.car_events import holders
 from parkingd.core.events.kinds import Event, Exit
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.devices.mqtt.events import PendingEvents
-from parkingd.protocol.api.commands import AskToEnter, ForgetPlate
 from parkingd.protocol.api.event_types import AT_GATE
-from parkingd.protocol.api.outcomes import Change, Decision
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.values.past import ReadPast

@@ -4,13 +4,13 @@ from itertools import count, permutations
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import Correct, RecordExit, Remove, Track
+from parkingd.carpark.api.other_plates import same_car, withhold
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS
 from parkingd.core.events.records import stay_since_ms
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import Correct, RecordExit, Remove, Track
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
-from parkingd.protocol.api.other_plates import same_car, withhold
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Earlier
 from tests.support.scripted import Box, Stage

@@ -2,11 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Correct, ImportRows, RecordExit, Remove, Track
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Change, Entry, Exit, ImportResult
 from parkingd.core.cars.request_retention import forget_requests
 from parkingd.core.time.hybrid import from_ms, physical_ms
-from parkingd.protocol.api.commands import Correct, ImportRows, RecordExit, Remove, Track
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Change, Entry, ErrorCode, Exit, Failure, ImportResult
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.replica import request_expiry
 from parkingd.protocol.replication import tombstone_collector
 from tests.support.scripted import Box, Stage

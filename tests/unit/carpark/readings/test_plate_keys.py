@@ -2,10 +2,7 @@
 
 import pytest
 
-from parkingd.core.cars.unmatched import unmatched_exits
-from parkingd.core.events.kinds import Enter
-from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Correct,
     ForgetPlate,
@@ -14,13 +11,10 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Decision,
-    Entry,
-    Exit,
-    Vehicle,
-)
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit, Vehicle
+from parkingd.core.cars.unmatched import unmatched_exits
+from parkingd.core.events.kinds import Enter
+from parkingd.core.plates.normalization import REGION_MARK, UNREAD_WORDS
 from tests.support.rows import ROW_PLATE
 from tests.support.scripted import Box, Stage
 

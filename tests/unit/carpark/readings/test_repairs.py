@@ -2,24 +2,23 @@
 
 import pytest
 
-from parkingd.carpark.operator.queries import repairs
-from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     ReadConflicts,
     ReadUnmatched,
     RecordExit,
     Remove,
 )
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.outcomes import (
     Change,
     ConflictList,
-    ErrorCode,
     Exit,
-    Failure,
     UnmatchedList,
     UnmatchedRow,
     VehicleRow,
 )
+from parkingd.carpark.operator.queries import repairs
+from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.support.rows import ROW_ALIKE, ROW_DOT, ROW_GATE, ROW_NODE, ROW_PLATE

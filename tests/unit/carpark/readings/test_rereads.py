@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     Correct,
@@ -19,16 +19,9 @@ from parkingd.protocol.api.commands import (
     SetRule,
     Track,
 )
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit, Lot, UnmatchedList
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Decision,
-    Entry,
-    Exit,
-    Failure,
-    Lot,
-    UnmatchedList,
-)
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import Delta
 from tests.support.rows import ROW_ALIKE, ROW_PLATE
 from tests.support.scripted import Box, Stage

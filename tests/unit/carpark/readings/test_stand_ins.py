@@ -4,6 +4,10 @@ import os
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices, DeviceTables, ImportRows, ReadUnmatched
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import ImportResult
 from parkingd.carpark.readings.car_events import stand_ins
 from parkingd.carpark.reconcile import late_stand_ins
 from parkingd.core.lot.device_tables import text_of
@@ -11,10 +15,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.devices.mqtt.events import without_plates
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.documents import to_document
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices, DeviceTables, ImportRows, ReadUnmatched
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import ErrorCode, Failure, ImportResult
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.past import ReadGroupUsage
 from parkingd.protocol.wire.messages import SnapshotRequest
 from parkingd.storage.history.journal import line_document

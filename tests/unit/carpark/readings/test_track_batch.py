@@ -5,11 +5,12 @@ from hashlib import blake2b
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetPlate, Leave, ReadVehicles, Track
+from parkingd.carpark.api.outcomes import Entry
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.erased import erased_key
-from parkingd.protocol.api.commands import ForgetPlate, Leave, ReadVehicles, Track
 from parkingd.protocol.api.facts import StorageFailed
-from parkingd.protocol.api.outcomes import TOO_LATE, Entry
+from parkingd.protocol.api.outcome import TOO_LATE
 from parkingd.protocol.replication.push_pace import (
     BATCH_DELAY_MS,
     STREAM_EVENTS,

@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import Command, Correct, RecordExit, Remove, Track
+from parkingd.carpark.api.commands import Command, Correct, RecordExit, Remove, Track
 from parkingd.protocol.values import removals
 from tests.support.concurrent_readings import play, stays_after_delivery
 from tests.support.scripted import Stage

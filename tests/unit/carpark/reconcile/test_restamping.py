@@ -4,12 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.carpark.readings.recording import LATE_MS
-from parkingd.core.cars.restamping import restamped_entry
-from parkingd.core.events import kinds
-from parkingd.core.events.records import tombstone_time
-from parkingd.core.time.hybrid import end_of_ms, from_ms, physical_ms
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     Correct,
     ImportRows,
     ReadUnmatched,
@@ -18,14 +13,13 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import (
-    Change,
-    Entry,
-    Exit,
-    ImportResult,
-    UnmatchedList,
-)
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Change, Entry, Exit, ImportResult, UnmatchedList
+from parkingd.carpark.readings.recording import LATE_MS
+from parkingd.core.cars.restamping import restamped_entry
+from parkingd.core.events import kinds
+from parkingd.core.events.records import tombstone_time
+from parkingd.core.time.hybrid import end_of_ms, from_ms, physical_ms
 from parkingd.protocol.replica.request_expiry import RESTAMP_WAIT_MS
 from tests.support.rows import ROW_DOT, ROW_PLATE, ROW_TIME
 from tests.support.scripted import WALL_MS, Box, Stage

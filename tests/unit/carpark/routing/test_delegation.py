@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.carpark.routing.delegated_forms import request_of
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Leave,
     LetIn,
@@ -13,9 +12,11 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit, Lot
+from parkingd.carpark.routing.delegated_forms import request_of
 from parkingd.protocol.api.facts import StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, ErrorCode, Exit, Failure, Lot
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, EnterAsk, Heartbeat
 from tests.support.scripted import Box, Stage, decoded
 from tests.support.watching import REQUEST, serves, wait_until, warns

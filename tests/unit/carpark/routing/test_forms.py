@@ -3,6 +3,8 @@
 import msgpack
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, BackOut, LetIn, PulseGate, RecordExit, Track
+from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
 from parkingd.carpark.routing.delegated_forms import (
     LaneCommand,
     answer_of,
@@ -13,8 +15,7 @@ from parkingd.carpark.routing.delegated_forms import (
 from parkingd.carpark.routing.exit_queue import QueuedExit
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import AskToEnter, BackOut, LetIn, PulseGate, RecordExit, Track
-from parkingd.protocol.api.outcomes import Change, Decision, Entry, Exit, Failure, Outcome
+from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.wire.message_arrays import KIND_OF, LAYOUTS
 from parkingd.protocol.wire.messages import DelegatedAnswer, Message, Passage
 

@@ -2,13 +2,14 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, ImportRows, Leave, ListPlate, ListPlates
+from parkingd.carpark.api.list_arguments import ImportRow, ListRow
+from parkingd.carpark.api.outcomes import Change, Decision, ImportResult
 from parkingd.carpark.operator import list_writes
 from parkingd.carpark.routing.import_steps import HURRY_MS, PART_ROWS
 from parkingd.core.events.terms import NO_TERMS
-from parkingd.protocol.api.commands import AskToEnter, ImportRows, Leave, ListPlate, ListPlates
 from parkingd.protocol.api.facts import LocalBarriers, StorageFailed
-from parkingd.protocol.api.list_arguments import ImportRow, ListRow
-from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, ImportResult
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from tests.support.scripted import Box, Stage
 
 ROWS = 5 * PART_ROWS

@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     Leave,
@@ -12,8 +12,9 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
-from parkingd.protocol.api.outcomes import CANCELLED, TOO_LATE, Decision, Entry, Exit, Lot
-from parkingd.protocol.context.late_requests import UNATTENDED_MS
+from parkingd.carpark.api.late_requests import UNATTENDED_MS
+from parkingd.carpark.api.outcomes import Decision, Entry, Exit, Lot
+from parkingd.protocol.api.outcome import CANCELLED, TOO_LATE
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.support.scripted import Box, Stage
 

@@ -3,10 +3,10 @@
 import msgpack
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.operator import list_writes
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.formats.lists import import_rows, known_plan
-from parkingd.protocol.api.command_parsing import parse_command
 from parkingd.protocol.values.limits import FRAME_BYTES_MAX
 from tests.sim.models.list_imports import ROUTES, Failing
 from tests.sim.models.writers import KINDS, play

@@ -2,13 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ImportRows, RecordExit, Track
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import Entry, Exit, ImportResult
 from parkingd.carpark.routing.delegated_forms import request_of
 from parkingd.core.events.records import dot_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_SEQ
-from parkingd.protocol.api.commands import ImportRows, RecordExit, Track
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import Entry, Exit, ImportResult
 from parkingd.protocol.clock.cluster_clock import STEADY_MS
 from parkingd.protocol.members import CLOCK_LOWER_AFTER_MS
 from parkingd.protocol.wire.messages import Heartbeat

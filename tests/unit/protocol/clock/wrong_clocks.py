@@ -1,9 +1,9 @@
 """Scripted nodes with wrong clocks, and the times that they record."""
 
+from parkingd.carpark.api.commands import Track
+from parkingd.carpark.api.outcomes import Entry
 from parkingd.core.events.records import stay_since_ms
-from parkingd.protocol.api.commands import Track
 from parkingd.protocol.api.node_warnings import Value, WarningKind
-from parkingd.protocol.api.outcomes import Entry
 from tests.support.scripted import WALL_MS, Box, Stage
 from tests.support.watching import warnings
 

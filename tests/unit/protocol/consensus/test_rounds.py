@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Command,
     ForgetPlate,
@@ -20,20 +20,20 @@ from parkingd.protocol.api.commands import (
     Track,
     Where,
 )
-from parkingd.protocol.api.facts import ConnectionFailed, ConsultFailed, LinkFailure
-from parkingd.protocol.api.list_arguments import ImportRow, ListRow
-from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import (
+from parkingd.carpark.api.list_arguments import ImportRow, ListRow
+from parkingd.carpark.api.outcomes import (
     Change,
     Decision,
     Entry,
     Exit,
-    Failure,
     ImportResult,
     Lot,
     PlateList,
     Vehicle,
 )
+from parkingd.protocol.api.facts import ConnectionFailed, ConsultFailed, LinkFailure
+from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.consensus.rounds import RETRY_MS
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.wire.messages import Address

@@ -1,7 +1,7 @@
 """A flood of denials is shared within a budget, and still counted exactly."""
 
-from parkingd.protocol.api.commands import AskToEnter, Leave
-from parkingd.protocol.api.outcomes import Decision
+from parkingd.carpark.api.commands import AskToEnter, Leave
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.protocol.context.denial_budget import BURST, REFILL_MS, SUMMARY_MS, DenialBudget
 from parkingd.protocol.values.lines import COUNT, DENIAL_SUMMARY, LOCAL
 from tests.support.scripted import Box, Stage

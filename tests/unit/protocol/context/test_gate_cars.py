@@ -2,13 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ListPlate
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.registers import dismissal_key
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import AHEAD_MS_MAX
-from parkingd.protocol.api.commands import ListPlate
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.context.gate_cars import WAITING_MS, WAITS_MAX, GateCars, keys_of_denied
 from parkingd.protocol.values.lines import Occurrence
 from tests.support.scripted import Box, Stage

@@ -2,8 +2,7 @@
 
 import pytest
 
-from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     Correct,
     Leave,
@@ -12,8 +11,9 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.carpark.api.outcomes import Change, Decision, Lot
+from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
 from parkingd.protocol.api.event_types import EVENT_TYPES, WARNING_DEBOUNCE_MS
-from parkingd.protocol.api.outcomes import Change, Decision, Lot
 from parkingd.protocol.context.journal import count_change
 from parkingd.protocol.replica.replica import FAST_PATH_EVENTS_MIN
 from parkingd.protocol.values.lines import AHEAD

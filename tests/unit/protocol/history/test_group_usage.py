@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import pytest
 
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     BackOut,
     Correct,
     ForgetPlate,
@@ -14,7 +14,7 @@ from parkingd.protocol.api.commands import (
     Track,
     UnlistPlate,
 )
-from parkingd.protocol.api.outcomes import Change, Entry
+from parkingd.carpark.api.outcomes import Change, Entry
 from parkingd.protocol.values.past import ReadGroupUsage
 from tests.support.memory_history import MemoryHistory, run_steps
 from tests.support.ruled_lots import lot_with, put

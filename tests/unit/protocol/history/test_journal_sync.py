@@ -7,14 +7,15 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from parkingd.carpark.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
+from parkingd.carpark.api.list_arguments import Condition
+from parkingd.carpark.api.outcomes import Change, Decision, Status, Wait
 from parkingd.carpark.operator.queries.warning_monitor import EXPIRY_MS
 from parkingd.carpark.reconcile.restamping import Restamping
-from parkingd.protocol.api.commands import AskToEnter, ForgetPlate, Leave, ReadStatus, WaitFor
+from parkingd.protocol.api.cluster_outcomes import PastState
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.facts import StorageRebuilt
-from parkingd.protocol.api.list_arguments import Condition
-from parkingd.protocol.api.outcomes import Change, Decision, PastState, Status, Wait
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.denial_budget import BURST
 from parkingd.protocol.history.journal_sync.pull import (

@@ -2,8 +2,8 @@
 
 import pytest
 
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.outcomes import Change
 from tests.support.scripted import Stage
 from tests.support.tickets import PLATE, Diary
 from tests.support.watching import wait_until

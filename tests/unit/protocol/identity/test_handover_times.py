@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import Track
+from parkingd.carpark.api.commands import Track
 from tests.support.scripted import WALL_MS, Box, Stage
 from tests.support.watching import wait_until
 from tests.unit.protocol.clock.wrong_clocks import since_ms, wall_ms

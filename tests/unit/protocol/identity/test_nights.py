@@ -2,10 +2,10 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, Command, RecordExit, Track, WaitFor
-from parkingd.protocol.api.list_arguments import Condition
+from parkingd.carpark.api.commands import AskToEnter, Command, RecordExit, Track, WaitFor
+from parkingd.carpark.api.list_arguments import Condition
+from parkingd.carpark.api.outcomes import Decision, Entry, Exit, Wait
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Wait
 from parkingd.protocol.identity.replica_id_check import DEFER_FROM_IDS, DEFER_MS
 from parkingd.protocol.values.limits import ORIGINS_MAX
 from tests.support.nights import commit_bytes, id_count, switch_off, switch_on

@@ -2,9 +2,9 @@
 
 from hashlib import blake2b
 
-from parkingd.protocol.api.commands import ImportRows
-from parkingd.protocol.api.list_arguments import ImportRow
-from parkingd.protocol.api.outcomes import ImportResult
+from parkingd.carpark.api.commands import ImportRows
+from parkingd.carpark.api.list_arguments import ImportRow
+from parkingd.carpark.api.outcomes import ImportResult
 from parkingd.protocol.values.limits import CHUNK_RECORDS_MAX, IMPORT_ROWS_MAX
 from parkingd.protocol.wire.messages import (
     Message,

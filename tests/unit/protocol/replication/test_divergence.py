@@ -2,13 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ReadDigest, SetSpaces
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.cars.plate_list import without_holder
 from parkingd.core.events.kinds import Join, Setting
 from parkingd.core.state.lot_state import LotState
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ReadDigest, SetSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import SnapshotRequest
 from tests.support.ruled_lots import lot_with
 from tests.support.watching import warns

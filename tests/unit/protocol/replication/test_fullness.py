@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import SetThreshold
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import Enter
 from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.api.commands import SetThreshold
-from parkingd.protocol.api.outcomes import Change
 from tests.support.scripted import Stage
 
 

@@ -4,8 +4,8 @@ from itertools import count
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, Remove
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.commands import ForgetMember, Remove
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replica.absences import absences
 from parkingd.protocol.replica.saved_values import META_ABSENCES

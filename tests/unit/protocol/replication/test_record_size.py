@@ -6,6 +6,8 @@ from random import Random
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, SetGroupSpaces
+from parkingd.carpark.api.outcomes import Change, Decision
 from parkingd.carpark.operator import group_settings
 from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.kinds import (
@@ -22,9 +24,8 @@ from parkingd.core.events.kinds import (
 from parkingd.core.lot.groups import group_register, group_value
 from parkingd.core.lot.registers import gate_key, gate_name_key
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.commands import AskToEnter, SetGroupSpaces
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Decision, Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.limits import (
     CHUNK_FRAME_BYTES_MAX,
     FRAME_BYTES_MAX,

@@ -2,6 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ListPlate
+from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.kinds import ACCESS_ALLOWED, MATCHED_EXACT, MATCHED_NONE, Enter, Listing
 from parkingd.core.events.records import (
     NO_EXTRA,
@@ -14,9 +17,6 @@ from parkingd.core.events.records import (
 )
 from parkingd.core.events.terms import Terms
 from parkingd.core.time.hybrid import DAY
-from parkingd.protocol.api.commands import ListPlate
-from parkingd.protocol.api.list_arguments import ListRow
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.replication.rerecording import displaced, exits_first, record_again
 from parkingd.protocol.wire.messages import Delta
 from tests.support.scripted import Box, Stage

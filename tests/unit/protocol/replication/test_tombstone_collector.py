@@ -2,8 +2,8 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import Correct, ForgetMember, RecordExit, Track
-from parkingd.protocol.api.outcomes import Change, Entry, Exit
+from parkingd.carpark.api.commands import Correct, ForgetMember, RecordExit, Track
+from parkingd.carpark.api.outcomes import Change, Entry, Exit
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import Delta, PullReply

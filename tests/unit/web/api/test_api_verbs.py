@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from parkingd.errors import ConfigError, UsageError
-from parkingd.protocol.api.command_parsing import (
+from parkingd.carpark.api.command_parsing import (
     parse_command,
 )
-from parkingd.protocol.api.commands import OPERATOR, READ, ROLES
-from parkingd.protocol.api.outcomes import ErrorCode
+from parkingd.carpark.api.commands import OPERATOR, READ, ROLES
+from parkingd.errors import ConfigError, UsageError
+from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.web.api.arguments import parameters_of, wire_arguments
 from parkingd.web.api.openapi import STATUS_OF_CODE, openapi
 from parkingd.web.api.tokens import Tokens

@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from parkingd.protocol.api.commands import Leave, Track
+from parkingd.carpark.api.commands import Leave, Track
 from parkingd.web.api.camera_readiness import camera_readiness
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request

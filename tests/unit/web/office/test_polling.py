@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from parkingd.carpark.api.commands import SearchPlates
 from parkingd.control import office_verbs
 from parkingd.control.office_verbs import OfficeVerbs
 from parkingd.formats.documents.office import Site
-from parkingd.protocol.api.commands import SearchPlates
 from parkingd.protocol.api.facts import StorageSlow
 from parkingd.protocol.values.past import Latest
 from tests.support.polling import TIMEOUT_S

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from types import SimpleNamespace
 from typing import Any
 
+from parkingd.carpark.api.commands import ReadCounts, ReadJournal
 from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.api.commands import ReadCounts, ReadJournal
 from parkingd.web.ops import day as day_module
 from parkingd.web.ops.day import QUARTER_MS, Day
 

@@ -12,7 +12,7 @@ from prometheus_client.core import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
 from parkingd import __version__
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     AskToEnter,
     CameraView,
     Correct,
@@ -27,11 +27,12 @@ from parkingd.protocol.api.commands import (
     SetSpaces,
     Track,
 )
+from parkingd.carpark.api.list_arguments import ImportRow, ListRow
+from parkingd.carpark.api.outcomes import Decision, Entry, Exit, Status
 from parkingd.protocol.api.effects import Effects, Level, Notice, Reply
 from parkingd.protocol.api.facts import DevicesConfigured, MachineWarnings
-from parkingd.protocol.api.list_arguments import ImportRow, ListRow
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Decision, Entry, Exit, Failure, Status
+from parkingd.protocol.api.outcome import Failure
 from parkingd.web.ops import service
 from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition, families

@@ -4,8 +4,8 @@ from collections.abc import Callable
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, Leave, Track
 from parkingd.core.lot.gates import fence_of
-from parkingd.protocol.api.commands import AskToEnter, Leave, Track
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.values.limits import DISPUTES_MAX
 from parkingd.protocol.wire.messages import Delta, EnterAsk, Heartbeat, PullReply

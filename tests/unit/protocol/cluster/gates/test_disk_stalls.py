@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter
+from parkingd.carpark.api.commands import AskToEnter
 from parkingd.protocol.cluster.gates.disk_stalls import HOLD_OFF_MS, HOLD_OFF_MS_MAX, DiskStalls
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status

@@ -2,9 +2,9 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Leave, Track
 from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_OWNED, PHASE_RELEASED
-from parkingd.protocol.api.commands import Leave, Track
 from parkingd.protocol.api.effects import Stop
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind

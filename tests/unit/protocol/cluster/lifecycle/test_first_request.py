@@ -2,12 +2,13 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import AskToEnter, Command, ReadLot, Track
+from parkingd.carpark.api.outcomes import Decision, Entry, Lot
 from parkingd.client.control.client import daemon_s
 from parkingd.client.operations.conventions import TIMEOUT_S
 from parkingd.control.calls import ANSWER_S
-from parkingd.protocol.api.commands import AskToEnter, Command, ReadLot, Track
 from parkingd.protocol.api.facts import DiscoveryReady
-from parkingd.protocol.api.outcomes import Decision, Entry, Lot, Outcome
+from parkingd.protocol.api.outcome import Outcome
 from tests.support.scripted import Stage
 
 DEFAULT_MS = int(1_000 * daemon_s(min(TIMEOUT_S, ANSWER_S)))

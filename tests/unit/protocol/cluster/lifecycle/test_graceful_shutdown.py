@@ -2,10 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import Leave, ReadLot, Track
+from parkingd.carpark.api.outcomes import Lot
 from parkingd.core.time.ids import DOT_SEQ
-from parkingd.protocol.api.commands import Leave, ReadLot, Track
+from parkingd.protocol.api.cluster_outcomes import Left
 from parkingd.protocol.api.effects import Stop
-from parkingd.protocol.api.outcomes import ErrorCode, Failure, Left, Lot
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import Delta, Goodbye, Pull, PullReply
 from tests.support.scripted import Box, Stage
 

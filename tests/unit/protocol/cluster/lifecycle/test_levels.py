@@ -2,6 +2,8 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetMember, ReadSettings
+from parkingd.carpark.api.outcomes import Change, SettingList
 from parkingd.core.events.kinds import Body, Event, Join
 from parkingd.core.lot.levels import (
     LEVEL,
@@ -10,8 +12,7 @@ from parkingd.core.lot.levels import (
     registered_level,
 )
 from parkingd.core.time.hybrid import from_ms
-from parkingd.protocol.api.commands import ForgetMember, ReadSettings
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, SettingList
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Delta, Run
 from tests.support.scripted import Box, Stage

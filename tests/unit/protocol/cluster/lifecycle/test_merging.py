@@ -2,12 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import SetHolidays, SetMode, SetSpaces, SetTimetable
+from parkingd.carpark.api.outcomes import Change
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.timetables import SiteTime
-from parkingd.protocol.api.commands import SetHolidays, SetMode, SetSpaces, SetTimetable
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change
 from parkingd.protocol.wire.messages import Delta, PullReply, SnapshotTrailer
 from tests.sim.engine.disk import Image
 from tests.support.scripted import Box, Stage

@@ -2,10 +2,10 @@
 
 import pytest
 
+from parkingd.carpark.api.commands import ForgetMember, ReadCandidates
 from parkingd.core.lot.levels import LEVEL
-from parkingd.protocol.api.commands import ForgetMember, ReadCandidates
+from parkingd.protocol.api.cluster_outcomes import CandidateList
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
-from parkingd.protocol.api.outcomes import CandidateList
 from parkingd.protocol.cluster.membership.address_book import ADDRESSES_MAX
 from parkingd.protocol.wire.messages import Address, Hello
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage

@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.carpark.api.commands import ReadCandidates, ReadStatus
+from parkingd.carpark.api.outcomes import Status
 from parkingd.peers.discovery.proposals import Proposals
-from parkingd.protocol.api.commands import ReadCandidates, ReadStatus
+from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
-from parkingd.protocol.api.outcomes import CandidateList, CandidateRow, Status
 from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
 from parkingd.protocol.wire.messages import Address, Goodbye, Hello, RootQuery
 from tests.support.scripted import Box, Stage

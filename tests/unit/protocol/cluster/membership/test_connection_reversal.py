@@ -2,11 +2,11 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import AskToEnter, WaitFor
+from parkingd.carpark.api.commands import AskToEnter, WaitFor
+from parkingd.carpark.api.list_arguments import Condition
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.protocol.api.facts import LinkFailure
-from parkingd.protocol.api.list_arguments import Condition
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from parkingd.protocol.members import ALIVE, DEAD
 from parkingd.protocol.replica.absences import absences

@@ -2,9 +2,10 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, Leave, ReadDigest, ReadMembers
+from parkingd.carpark.api.commands import ForgetMember, Leave, ReadDigest, ReadMembers
+from parkingd.carpark.api.outcomes import Change, MemberList, Verdict
+from parkingd.protocol.api.cluster_outcomes import Digest
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, Digest, MemberList, Verdict
 from parkingd.protocol.cluster.membership import expected_members
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from tests.support.scripted import Box, Stage

@@ -2,7 +2,7 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember
+from parkingd.carpark.api.commands import ForgetMember
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.cluster.membership.first_contact import ALONE_MS
 from parkingd.protocol.wire.messages import Address

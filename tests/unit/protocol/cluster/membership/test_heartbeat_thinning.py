@@ -6,8 +6,8 @@ one heartbeat in ten.
 
 import pytest
 
-from parkingd.protocol.api.commands import SetGates
-from parkingd.protocol.api.outcomes import Change
+from parkingd.carpark.api.commands import SetGates
+from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.wire.messages import Heartbeat
 from tests.support.scripted import Box, Stage
 from tests.support.watching import REQUEST, beats, gates_are_settled, member, state, states

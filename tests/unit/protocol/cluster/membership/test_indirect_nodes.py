@@ -5,9 +5,10 @@ from itertools import combinations
 
 import pytest
 
-from parkingd.protocol.api.commands import ForgetMember, Leave, ReadMembers
+from parkingd.carpark.api.commands import ForgetMember, Leave, ReadMembers
+from parkingd.carpark.api.outcomes import Change, MemberList, MemberRow
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Change, ErrorCode, Failure, MemberList, MemberRow
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS

@@ -2,11 +2,12 @@
 
 import pytest
 
-from parkingd.protocol.api.commands import Leave, ReadCandidates, ReadMembers
+from parkingd.carpark.api.commands import Leave, ReadCandidates, ReadMembers
+from parkingd.carpark.api.outcomes import MemberList
+from parkingd.protocol.api.cluster_outcomes import CandidateList
 from parkingd.protocol.api.effects import Stop
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import CandidateList, MemberList
 from parkingd.protocol.wire.messages import Goodbye, Heartbeat, Hello, Message
 from tests.support.scripted import Box, Stage
 from tests.support.watching import (

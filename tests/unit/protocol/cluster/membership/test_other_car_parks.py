@@ -2,14 +2,14 @@
 
 import pytest
 
+from parkingd.carpark.api.access_commands import AddToken, AddUser
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import ApplyDevices
 from parkingd.core.lot.access import id_of
 from parkingd.devices.file import read_file
-from parkingd.protocol.api.access_commands import AddToken, AddUser
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import ApplyDevices
 from parkingd.protocol.api.facts import Candidate, MergePermitted
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.api.outcomes import Failure
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.cluster.membership.other_car_parks import PERMISSION_MS
 from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
 from parkingd.protocol.wire.messages import Delta, Pull, PullReply

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from parkingd.protocol.api.commands import Leave
+from parkingd.carpark.api.commands import Leave
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.api.node_warnings import WarningKind

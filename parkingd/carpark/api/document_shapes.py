@@ -7,9 +7,9 @@ itself; and the results of procedures. No code creates instances of these classe
 
 from typing import Annotated, Final
 
-from parkingd.protocol.api import outcomes
+from parkingd.carpark.api import outcomes
+from parkingd.carpark.api.outcomes import LaterPeriod
 from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
-from parkingd.protocol.api.outcomes import LaterPeriod
 from parkingd.protocol.values.frozen import frozen
 
 

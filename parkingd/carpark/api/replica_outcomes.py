@@ -4,6 +4,7 @@ from enum import StrEnum
 from typing import Annotated, Final
 
 from parkingd.protocol.api.json_forms import Form, HexReplica
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.values.frozen import frozen
 
 OLD_IDS: Final = "(old)"
@@ -71,7 +72,7 @@ class Retained:
 
 
 @frozen
-class ReplicaList:
+class ReplicaList(Outcome):
     """The version vectors of all nodes by name, how events arrive here, and what is kept."""
 
     items: tuple[ReplicaRow, ...]

@@ -10,12 +10,9 @@ bound in `limits`. Plates are only bounded here: the node decides whether a plat
 from collections.abc import Mapping
 from dataclasses import replace
 
-from parkingd.core.lot.access import TERMINAL
-from parkingd.core.remarks import about_field
-from parkingd.errors import UsageError
-from parkingd.protocol.api.access_commands import Attributed
-from parkingd.protocol.api.arguments import ACCESS_NAME
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.access_commands import Attributed
+from parkingd.carpark.api.arguments import ACCESS_NAME
+from parkingd.carpark.api.commands import (
     ACTOR,
     VERBS,
     AskToEnter,
@@ -24,6 +21,9 @@ from parkingd.protocol.api.commands import (
     Fields,
     Reading,
 )
+from parkingd.core.lot.access import TERMINAL
+from parkingd.core.remarks import about_field
+from parkingd.errors import UsageError
 
 
 def parse_command(

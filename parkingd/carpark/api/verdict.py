@@ -6,8 +6,8 @@ The node computes it, and `status`, `top` and the status page show it.
 from collections.abc import Sequence
 from typing import Final
 
+from parkingd.carpark.api.outcomes import Verdict
 from parkingd.protocol.api.node_warnings import Severity
-from parkingd.protocol.api.outcomes import Verdict
 
 OK: Final = "ok"
 WAITING: Final = "waiting"

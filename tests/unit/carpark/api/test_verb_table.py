@@ -2,6 +2,16 @@
 
 import pytest
 
+from parkingd.carpark.api.command_parsing import parse_command
+from parkingd.carpark.api.commands import (
+    VERB_OF_COMMAND,
+    VERBS,
+    Command,
+    ReadSettings,
+    RecordExit,
+    Write,
+)
+from parkingd.carpark.api.outcomes import Change, Decision, SettingList
 from parkingd.core.lot.hand_count import HAND_COUNT_KEYS
 from parkingd.core.lot.metadata import FOUNDING_KEYS, KNOWN_KEYS
 from parkingd.core.lot.registers import (
@@ -16,16 +26,7 @@ from parkingd.core.lot.registers import (
     is_key,
 )
 from parkingd.errors import UsageError
-from parkingd.protocol.api.command_parsing import parse_command
-from parkingd.protocol.api.commands import (
-    VERB_OF_COMMAND,
-    VERBS,
-    Command,
-    ReadSettings,
-    RecordExit,
-    Write,
-)
-from parkingd.protocol.api.outcomes import Change, Decision, ErrorCode, Failure, SettingList
+from parkingd.protocol.api.outcome import ErrorCode, Failure
 from tests.support.sample_requests import GOOD
 from tests.support.scripted import Stage
 from tests.support.steps import silence

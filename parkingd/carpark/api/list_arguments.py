@@ -3,11 +3,7 @@
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, FILE, KNOWN_FIELDS, PERSON, Ticket
-from parkingd.core.events.terms import NO_TERMS, Terms
-from parkingd.core.lot.groups import GROUP_LENGTH_MAX, is_same_group
-from parkingd.errors import UsageError
-from parkingd.protocol.api.arguments import (
+from parkingd.carpark.api.arguments import (
     ACCESS,
     DAYS,
     FLAG,
@@ -29,7 +25,11 @@ from parkingd.protocol.api.arguments import (
     check_text,
     parsed_text,
 )
-from parkingd.protocol.api.conditions import COUNTED, FLAGS
+from parkingd.carpark.api.conditions import COUNTED, FLAGS
+from parkingd.core.cars.tickets import BY_WORD, EXPLICIT, FILE, KNOWN_FIELDS, PERSON, Ticket
+from parkingd.core.events.terms import NO_TERMS, Terms
+from parkingd.core.lot.groups import GROUP_LENGTH_MAX, is_same_group
+from parkingd.errors import UsageError
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 

@@ -1,12 +1,9 @@
 import pytest
 
-from parkingd.core.cars.tickets import EXPLICIT
-from parkingd.core.plates.normalization import normalise_plate
-from parkingd.errors import UsageError
-from parkingd.protocol.api.command_parsing import (
+from parkingd.carpark.api.command_parsing import (
     parse_command,
 )
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     LINES_MAX,
     VERBS,
     AskToEnter,
@@ -17,7 +14,10 @@ from parkingd.protocol.api.commands import (
     ReadJournal,
     Version,
 )
-from parkingd.protocol.api.list_arguments import TERM_ARGUMENTS
+from parkingd.carpark.api.list_arguments import TERM_ARGUMENTS
+from parkingd.core.cars.tickets import EXPLICIT
+from parkingd.core.plates.normalization import normalise_plate
+from parkingd.errors import UsageError
 from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 from parkingd.protocol.values.lines import LineFilter
 from tests.support.sample_requests import GOOD, ID

@@ -6,9 +6,10 @@ by the rules of `json_forms`, and ``python -m tools.docs`` generates the classes
 while the daemon has yet to be upgraded.
 """
 
-from dataclasses import dataclass, field
-from typing import Annotated, Final, NamedTuple
+from dataclasses import dataclass, field, replace
+from typing import Annotated, Final, NamedTuple, Self
 
+from parkingd.carpark.api.replica_outcomes import ReplicaList
 from parkingd.core.json_keys import Key
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow, LimitRow
@@ -16,6 +17,7 @@ from parkingd.core.lot.registers import DEFAULT_THRESHOLDS, Thresholds
 from parkingd.core.lot.weekly_hours import Weekly
 from parkingd.core.time.ids import ReplicaId
 from parkingd.core.time.zones import zone_name
+from parkingd.protocol.api.cluster_outcomes import CandidateList, Digest, Left, Majority, PastState
 from parkingd.protocol.api.json_forms import (
     Form,
     HexDot,
@@ -25,12 +27,12 @@ from parkingd.protocol.api.json_forms import (
     WallMs,
     Warnings,
 )
-from parkingd.protocol.api.replica_outcomes import ReplicaList
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome, RecordedOutcome
 from parkingd.protocol.values.frozen import frozen
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
-class Entry:
+class Entry(RecordedOutcome):
     """A car was recorded as inside."""
 
     plate: str
@@ -41,7 +43,7 @@ class Entry:
 
 
 @frozen
-class Decision:
+class Decision(RecordedOutcome):
     """The decision of a gate's owner about a car, or the reason why no owner decided."""
 
     decision: str
@@ -129,14 +131,14 @@ class GateRow(NamedTuple):
 
 
 @frozen
-class GateList:
+class GateList(Outcome):
     """All gates, by number."""
 
     items: tuple[GateRow, ...]
 
 
 @frozen
-class Exit:
+class Exit(RecordedOutcome):
     """A car was recorded as gone."""
 
     plate: str
@@ -170,7 +172,7 @@ class CountParts:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Lot:
+class Lot(Outcome):
     """The occupancy of the lot, and the state that signs show."""
 
     lot: str
@@ -223,6 +225,10 @@ class Lot:
     limits: tuple[LimitRow, ...] = ()
     """The groups that have a limit."""
 
+    def with_disk_warning(self, warning: str) -> Self:
+        """See `Outcome`."""
+        return replace(self, warnings=tuple(dict.fromkeys((*self.warnings, warning))))
+
 
 VehicleRow = tuple[str, int, int, str, ReplicaId, int, bool]
 """plate, since (wall ms), gate, entered_at_node, replica, seq, conflict."""
@@ -239,7 +245,7 @@ GoneRows = Annotated[tuple[tuple[int], ...], Form.ROWS, Key("gone", omit_empty=T
 
 
 @frozen
-class VehicleList:
+class VehicleList(Outcome):
     """All cars that are inside, one item per stay."""
 
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
@@ -249,7 +255,7 @@ class VehicleList:
 
 
 @frozen
-class Vehicle:
+class Vehicle(Outcome):
     """The stays of one plate."""
 
     plate: str
@@ -259,9 +265,13 @@ class Vehicle:
     texts: PlateTexts = ()
     gone: GoneRows = ()
 
+    def with_disk_warning(self, warning: str) -> Self:
+        """See `Outcome`."""
+        return replace(self, warnings=tuple(dict.fromkeys((*self.warnings, warning))))
+
 
 @frozen
-class ConflictList:
+class ConflictList(Outcome):
     """The plates that are inside more than once, each with its stays."""
 
     rows: Annotated[tuple[VehicleRow, ...], Form.ROWS]
@@ -272,7 +282,7 @@ UnmatchedRow = tuple[str, int, int, str, ReplicaId, int, tuple[VehicleRow, ...]]
 
 
 @frozen
-class UnmatchedList:
+class UnmatchedList(Outcome):
     """Exits that matched no car and are not settled."""
 
     rows: Annotated[tuple[UnmatchedRow, ...], Form.ROWS]
@@ -302,7 +312,7 @@ class Outlook(NamedTuple):
 
 
 @frozen
-class PlateList:
+class PlateList(Outcome):
     """The list of known plates."""
 
     rows: Annotated[tuple[ListedRow, ...], Form.ROWS]
@@ -376,24 +386,10 @@ class MemberRow:
 
 
 @frozen
-class MemberList:
+class MemberList(Outcome):
     """The node itself first, then the other members by name."""
 
     items: tuple[MemberRow, ...]
-
-
-@frozen
-class Majority:
-    """The quorum of the admission mode `strong`, as this node sees it."""
-
-    heard: bool
-    """False: requests about cars are refused, except exits."""
-    round_ms: int | None
-    """The duration of the last round trip to the quorum; None: there was none yet."""
-    behind: int
-    """The number of committed events that this node lacked at that round trip."""
-    exits_waiting: int
-    """The exits that occurred without a quorum and are not recorded yet."""
 
 
 class VersionNodes(NamedTuple):
@@ -401,20 +397,6 @@ class VersionNodes(NamedTuple):
 
     version: str
     nodes: tuple[str, ...]
-
-
-ONLY_DISK: Final = "no other node has a disk"
-"""The text of a `PastState` that is complete only because no other node keeps a journal."""
-
-
-@frozen
-class PastState:
-    """Whether this node has the journal lines and the counts of the other nodes."""
-
-    complete: bool
-    """True: another node may lose its disk, and the past survives here."""
-    text: str
-    """One line for people; it says what is awaited."""
 
 
 @frozen
@@ -429,7 +411,7 @@ class Verdict:
 
 
 @frozen
-class Status:
+class Status(Outcome):
     """The state of this node and its cluster."""
 
     replica: HexReplica
@@ -475,45 +457,11 @@ class Status:
 
 
 @frozen
-class Isolation:
+class Isolation(Outcome):
     """Whether `isolate` cuts this node off from its peers."""
 
     isolated_s: float | None
     """The seconds until the isolation ends; None: the node is not isolated."""
-
-
-@frozen
-class DigestGroup:
-    """Nodes whose states are equal."""
-
-    root: str
-    nodes: tuple[str, ...]
-
-
-@frozen
-class Digest:
-    """The state checksums of all members, and the members that did not answer."""
-
-    items: tuple[DigestGroup, ...]
-    unreachable: tuple[str, ...]
-
-
-@frozen
-class CandidateRow:
-    """One address that discovery proposed."""
-
-    source: str
-    address: str
-    name: str | None
-    state: str
-    detail: str
-
-
-@frozen
-class CandidateList:
-    """The addresses that discovery found, with the state of each."""
-
-    items: tuple[CandidateRow, ...]
 
 
 @frozen
@@ -580,7 +528,7 @@ class CameraRow:
 
 
 @frozen
-class CameraList:
+class CameraList(Outcome):
     """The cameras of all nodes."""
 
     items: tuple[CameraRow, ...]
@@ -606,7 +554,7 @@ class DeviceRow:
 
 
 @frozen
-class DeviceList:
+class DeviceList(Outcome):
     """All devices, with one row for each node."""
 
     items: tuple[DeviceRow, ...]
@@ -624,7 +572,7 @@ class DeviceChange(NamedTuple):
 
 
 @frozen
-class DeviceChangeList:
+class DeviceChangeList(Outcome):
     """The tables that differ from those of the car park."""
 
     items: tuple[DeviceChange, ...]
@@ -633,6 +581,11 @@ class DeviceChangeList:
     warnings: Warnings = ()
     removed: tuple[str, ...] = ()
     """The devices that the file lacks, also those of a gate that stays."""
+
+    @property
+    def is_recorded(self) -> bool:
+        """See `Outcome`."""
+        return not self.dry_run
 
 
 class DeviceTable(NamedTuple):
@@ -646,7 +599,7 @@ class DeviceTable(NamedTuple):
 
 
 @frozen
-class DeviceFile:
+class DeviceFile(Outcome):
     """The devices as `devices apply` reads them."""
 
     file: str
@@ -670,7 +623,7 @@ class EndpointRow:
 
 
 @frozen
-class EndpointList:
+class EndpointList(Outcome):
     """The state of a device at every node."""
 
     items: tuple[EndpointRow, ...]
@@ -696,7 +649,7 @@ class RecipientRow:
 
 
 @frozen
-class RecipientList:
+class RecipientList(Outcome):
     """The recipients of notifications."""
 
     items: tuple[RecipientRow, ...]
@@ -734,14 +687,14 @@ class SettingRow:
 
 
 @frozen
-class SettingList:
+class SettingList(Outcome):
     """All settings in a fixed order, the modes and names of gates at the end."""
 
     items: tuple[SettingRow, ...]
 
 
 @frozen
-class Change:
+class Change(RecordedOutcome):
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
     closed: tuple[HexDot, ...]
@@ -756,7 +709,7 @@ class Change:
 
 
 @frozen
-class Token:
+class Token(RecordedOutcome):
     """A new token. No node can show it again."""
 
     name: str
@@ -777,14 +730,14 @@ class TokenRow(NamedTuple):
 
 
 @frozen
-class TokenList:
+class TokenList(Outcome):
     """The tokens that have not been removed, by name."""
 
     items: tuple[TokenRow, ...]
 
 
 @frozen
-class UserLink:
+class UserLink(RecordedOutcome):
     """An account that has no password yet."""
 
     name: str
@@ -807,14 +760,14 @@ class UserRow(NamedTuple):
 
 
 @frozen
-class UserList:
+class UserList(Outcome):
     """The accounts that have not been removed, by name."""
 
     items: tuple[UserRow, ...]
 
 
 @frozen
-class Revocation:
+class Revocation(RecordedOutcome):
     """The removal of the tokens or the accounts of one name."""
 
     name: str
@@ -842,7 +795,7 @@ class SkippedRows:
 
 
 @frozen
-class ImportResult:
+class ImportResult(RecordedOutcome):
     """Counts of one import request."""
 
     accepted: int
@@ -864,7 +817,7 @@ class ConditionState:
 
 
 @frozen
-class Wait:
+class Wait(Outcome):
     """Whether all conditions were met before the deadline."""
 
     met: bool
@@ -876,114 +829,49 @@ LogRow = tuple[ReplicaId, int, int, str, str | None, int | None, str | None]
 
 
 @frozen
-class LogPage:
+class LogPage(Outcome):
     """One page of the event log."""
 
     rows: Annotated[tuple[LogRow, ...], Form.ROWS]
 
 
-@frozen
-class Left:
-    """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
-    no other node."""
-
-    final_seq: int
-    safe_with: str | None
-
-
-class ErrorCode:
-    """Codes of `Failure`, each with the exit status that parkingd-ctl gives it."""
-
-    INVALID_PLATE = "invalid_plate"
-    USAGE = "usage"
-    UNKNOWN_GATE = "unknown_gate"
-    NOT_INSIDE = "not_inside"
-    UNKNOWN_EXIT = "unknown_exit"
-    EXIT_SETTLED = "exit_settled"
-    UNKNOWN_MEMBER = "unknown_member"
-    UNKNOWN_NAME = "unknown_name"
-    NAME_TAKEN = "name_taken"
-    NOT_LISTED = "not_listed"
-    LIST_FULL = "list_full"
-    OLD_MEMBER = "old_member"
-    REQUEST_REUSED = "request_reused"
-    NOT_CURRENT = "not_current"
-    ALREADY_INSIDE = "already_inside"
-    IN_CONFLICT = "in_conflict"
-    MEMBER_ALIVE = "member_alive"
-    STILL_INSIDE = "still_inside"
-    NOT_ANSWERED = "not_answered"
-    BARRIER_FAILED = "barrier_failed"
-    NOT_KEPT = "not_kept"
-    NOT_READY = "not_ready"
-    DRAINING = "draining"
-    STORAGE_FAILED = "storage_failed"
-    TIMED_OUT = "timed_out"
-    OVERLOADED = "overloaded"
-    NO_MAJORITY = "no_majority"
-    ENGINE_FULL = "engine_full"
-    ENGINE_LOST = "engine_lost"
-    INTERNAL_ERROR = "internal_error"
-
-
-@frozen
-class Failure:
-    """The command failed. After ``storage_failed`` or ``no_majority`` it may still have taken
-    effect."""
-
-    code: str
-    reason: Reason
-    hint: str = ""
-
-
-Outcome = (
-    Entry
-    | Decision
-    | GateList
-    | Exit
-    | Lot
-    | VehicleList
-    | Vehicle
-    | ConflictList
-    | UnmatchedList
-    | PlateList
-    | MemberList
-    | Status
-    | Isolation
-    | Digest
-    | ReplicaList
-    | CandidateList
-    | CameraList
-    | DeviceList
-    | DeviceChangeList
-    | DeviceFile
-    | EndpointList
-    | RecipientList
-    | SettingList
-    | Token
-    | TokenList
-    | UserLink
-    | UserList
-    | Revocation
-    | Change
-    | ImportResult
-    | Wait
-    | LogPage
-    | Left
-    | Failure
+OUTCOMES: Final[tuple[type[Outcome], ...]] = (
+    Entry,
+    Decision,
+    GateList,
+    Exit,
+    Lot,
+    VehicleList,
+    Vehicle,
+    ConflictList,
+    UnmatchedList,
+    PlateList,
+    MemberList,
+    Status,
+    Isolation,
+    Digest,
+    ReplicaList,
+    CandidateList,
+    CameraList,
+    DeviceList,
+    DeviceChangeList,
+    DeviceFile,
+    EndpointList,
+    RecipientList,
+    SettingList,
+    Token,
+    TokenList,
+    UserLink,
+    UserList,
+    Revocation,
+    Change,
+    ImportResult,
+    Wait,
+    LogPage,
+    Left,
+    Failure,
 )
-
-TOO_LATE: Final = Failure(
-    ErrorCode.TIMED_OUT,
-    "the request timed out before it was read: nothing was done",
-    "retry with the same request id",
-)
-
-CANCELLED: Final = Failure(
-    ErrorCode.TIMED_OUT,
-    "the request was cancelled because its client may have given up: it may have had an effect",
-    "retry with the same request id",
-)
+"""Every outcome, in the order of the generated classes."""
 
 
 def no_recipient(name: str) -> Failure:

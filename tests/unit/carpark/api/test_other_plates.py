@@ -2,12 +2,12 @@
 
 import pytest
 
+from parkingd.carpark.api import other_plates as said
+from parkingd.carpark.api.commands import AskToEnter
+from parkingd.carpark.api.outcomes import Decision
 from parkingd.carpark.routing.delegated_forms import answer_of, outcome_of
 from parkingd.core.events.terms import Terms
 from parkingd.core.remarks import Coded
-from parkingd.protocol.api import other_plates as said
-from parkingd.protocol.api.commands import AskToEnter
-from parkingd.protocol.api.outcomes import Decision
 from parkingd.protocol.wire import previous_release
 from tests.support.plate_sentences import OTHER, OWN, SENTENCES
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane

@@ -14,6 +14,23 @@ from functools import partial
 from hashlib import blake2b
 from typing import Final, NamedTuple, Protocol, cast
 
+from parkingd.carpark.api import access_commands as access
+from parkingd.carpark.api import arguments as types
+from parkingd.carpark.api import mode_arguments
+from parkingd.carpark.api import notify_commands as notify
+from parkingd.carpark.api.access_commands import AccessChange, AccessRead, Attributed
+from parkingd.carpark.api.arguments import Argument, Choice, Number, nonempty_text, required
+from parkingd.carpark.api.list_arguments import (
+    CONDITIONS,
+    ENTRY_ARGUMENTS,
+    IMPORT_ROWS,
+    LIST_ROWS,
+    Condition,
+    ImportRow,
+    ListRow,
+    check_booking,
+    entry_row,
+)
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot import registers
 from parkingd.core.lot.access import ACCOUNT_ROLES, ATTENDANT
@@ -26,23 +43,6 @@ from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
-from parkingd.protocol.api import access_commands as access
-from parkingd.protocol.api import arguments as types
-from parkingd.protocol.api import mode_arguments
-from parkingd.protocol.api import notify_commands as notify
-from parkingd.protocol.api.access_commands import AccessChange, AccessRead, Attributed
-from parkingd.protocol.api.arguments import Argument, Choice, Number, nonempty_text, required
-from parkingd.protocol.api.list_arguments import (
-    CONDITIONS,
-    ENTRY_ARGUMENTS,
-    IMPORT_ROWS,
-    LIST_ROWS,
-    Condition,
-    ImportRow,
-    ListRow,
-    check_booking,
-    entry_row,
-)
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import (
     GATES_MAX,

@@ -2,6 +2,17 @@
 
 from typing import Final
 
+from parkingd.carpark.api.arguments import (
+    DAYS,
+    FLAG,
+    TIME,
+    ZONE,
+    Argument,
+    Number,
+    parsed_text,
+    required,
+    typed_text,
+)
 from parkingd.core.events.improbable_terms import unambiguous_hours
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.holidays import EXAMPLE_HOLIDAYS, NO_HOLIDAYS, Holidays
@@ -13,17 +24,6 @@ from parkingd.core.lot.weekly_hours import (
     typed_rows,
 )
 from parkingd.errors import UsageError
-from parkingd.protocol.api.arguments import (
-    DAYS,
-    FLAG,
-    TIME,
-    ZONE,
-    Argument,
-    Number,
-    parsed_text,
-    required,
-    typed_text,
-)
 from parkingd.protocol.values.limits import HOLD_S_MAX
 
 _LIST_LENGTH_MAX: Final = 1_000

@@ -2,11 +2,11 @@
 
 from dataclasses import field
 
+from parkingd.carpark.api.access_commands import Attributed
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.lot.recipients import HEARTBEAT
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
-from parkingd.protocol.api.access_commands import Attributed
 from parkingd.protocol.values.frozen import frozen
 
 

@@ -16,12 +16,12 @@ client may have got another response elsewhere, or a person may have decided oth
 from collections.abc import Callable
 from typing import Final
 
-from parkingd.core.time.ids import Now
-from parkingd.protocol.api.commands import (
+from parkingd.carpark.api.commands import (
     VERB_OF_COMMAND,
     Command,
     Reading,
 )
+from parkingd.core.time.ids import Now
 
 UNATTENDED_MS: Final = 2_000
 """How long a change without a deadline may wait before it is late (rule 3 above). If halved, a busy

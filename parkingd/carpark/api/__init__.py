@@ -1,0 +1,1 @@
+"""The commands of the car park and their outcomes, as values that every interface shares."""
