@@ -18,7 +18,6 @@ from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter
 from parkingd.core.lot.gates import fence_of
-from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext
@@ -57,13 +56,13 @@ class Forwarding:
     def send(self, car: PendingEnter, now: Now) -> None:
         """Send the request towards the gate's owner, unless it is already in flight and the claim
         to the gate has not changed."""
-        claim = self._shared.replica.state.metadata.claim(car.gate)
+        claim = self._shared.replica.state.metadata.claim(car.command.gate)
         fence = None if claim is None else fence_of(claim)
         if car.forward_fence != fence:
             car.tried.clear()
         elif now.mono_ms < car.resend_ms:
             return
-        owner, hops = self._route(car.gate, now)
+        owner, hops = self._route(car.command.gate, now)
         if claim is None or not hops:
             return
         if all(hop.name in car.tried for hop in hops):
@@ -109,7 +108,7 @@ class Forwarding:
         """Schedule a retry, because the latest attempt has found no node that may decide. If the
         gate's owner responded, it is reachable and is asked again. If a relay responded, it is a
         dead end, and the next relay is tried."""
-        owner = self._gates.owner_of(car.gate, now)
+        owner = self._gates.owner_of(car.command.gate, now)
         is_direct = bool(car.tried) and car.tried[-1] == owner
         if is_direct:
             car.tried.pop()
@@ -126,21 +125,21 @@ class Forwarding:
         retries. A pause of this process does not count.
         """
         settings, now_ms = self._shared.settings, now.mono_ms
-        since_ms, last_ms = self._unanswered.get(car.gate, (now_ms, now_ms))
+        since_ms, last_ms = self._unanswered.get(car.command.gate, (now_ms, now_ms))
         if now_ms - last_ms > settings.forward_retry_ms:
             since_ms = now_ms  # No client has waited meanwhile.
-        self._unanswered[car.gate] = since_ms, now_ms
+        self._unanswered[car.command.gate] = since_ms, now_ms
         if car.waiting_ms is None:
             car.waiting_ms = now_ms
         since_ms = max(min(since_ms, car.waiting_ms), self._shared.resumed_ms or 0)
         due_ms = since_ms + settings.takeover_ms
-        if self._has_barrier(car.gate):
-            owner_name, _ = self._route(car.gate, now)
+        if self._has_barrier(car.command.gate):
+            owner_name, _ = self._route(car.command.gate, now)
             owner = self._shared.members.get(owner_name)
             silent_ms = since_ms if owner is None else max(since_ms, owner.last_heard_ms)
             due_ms = min(due_ms, silent_ms + settings.barrier_takeover_ms)
-        if now_ms >= due_ms and self._gates.take_over(car.gate, car.seen, now):
-            self.on_decided(car.gate)
+        if now_ms >= due_ms and self._gates.take_over(car.command.gate, car.command.seen, now):
+            self.on_decided(car.command.gate)
             return True
         car.next_ms = min(
             ms for ms in (now_ms + OWNER_POLL_MS, car.resend_ms, due_ms) if ms > now_ms
@@ -159,10 +158,10 @@ class Forwarding:
         if not 0 < len(car.via) < HOPS_MAX or not shared.has_lot:
             return False
         epoch, owner = car.known_claim
-        claim = shared.replica.state.metadata.claim(car.gate)
+        claim = shared.replica.state.metadata.claim(car.command.gate)
         if claim is not None and claim.epoch >= epoch:
             epoch = claim.epoch
-            owner = self._gates.owner_of(car.gate, now) or claim.target or owner
+            owner = self._gates.owner_of(car.command.gate, now) or claim.target or owner
         if owner == shared.settings.name or owner in car.via:
             return False
         hops = self._hops(owner, car.via)
@@ -221,19 +220,19 @@ class Forwarding:
         sent_ms = now.mono_ms if car.sent_ms is None else car.sent_ms
         ask = EnterAsk(
             nonce,
-            UNREADABLE if car.is_partial else car.plate,
-            car.gate,
+            car.command.plate,
+            car.command.gate,
             car.request,
             *claim,
             max(0, car.deadline_ms - now.mono_ms),
-            car.seen,
+            car.command.seen,
             max(0, now.wall_ms - (now.mono_ms - sent_ms)),
             via,
-            car.passage,
-            None if car.read_ms is None else max(0, sent_ms - car.read_ms),
-            car.by,
-            car.earlier,
-            car.plate if car.is_partial else "",
+            car.command.passage,
+            None if car.command.read_ms is None else max(0, sent_ms - car.command.read_ms),
+            car.command.by,
+            car.command.earlier,
+            car.command.partial,
         )
         self._shared.outbox.send(hop.link, ask)
         return nonce

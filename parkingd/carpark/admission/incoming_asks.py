@@ -7,6 +7,7 @@ that never came in.
 from typing import Final
 
 from parkingd.carpark.admission.pending import PendingEnter
+from parkingd.carpark.api.commands import AskToEnter
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.membership.replay_window import ReplayWindow
 from parkingd.protocol.context.node_context import NodeContext
@@ -37,23 +38,26 @@ class IncomingAsks:
         if age_ms > ask.remaining_ms + LATE_MS:  # The car may have entered elsewhere since.
             shared.counters["enter_asks_late"] += 1
             return None
-        return PendingEnter(
-            ask.partial or ask.plate,
+        command = AskToEnter(
+            ask.plate,
             ask.gate,
             ask.request,
-            now.mono_ms + ask.remaining_ms,
-            None,
-            sender.link,
-            ask.nonce,
-            (ask.epoch, ask.owner),
             ask.seen,
-            now.mono_ms - age_ms,
-            ask.via,
-            ask.passage,
-            None if ask.age_ms is None else now.mono_ms - age_ms - ask.age_ms,
-            ask.by,
-            ask.earlier,
-            is_partial=bool(ask.partial),
+            passage=ask.passage,
+            by=ask.by,
+            read_ms=None if ask.age_ms is None else now.mono_ms - age_ms - ask.age_ms,
+            earlier=ask.earlier,
+            partial=ask.partial,
+        )
+        return PendingEnter(
+            command,
+            now.mono_ms + ask.remaining_ms,
+            call=None,
+            route=sender.link,
+            nonce=ask.nonce,
+            known_claim=(ask.epoch, ask.owner),
+            sent_ms=now.mono_ms - age_ms,
+            via=ask.via,
         )
 
     def may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:

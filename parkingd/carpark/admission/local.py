@@ -67,7 +67,7 @@ class LocalAdmission:
     def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. A gate that is held open skips the capacity check."""
         state = self._shared.replica.state
-        if self._shared.gate_mode(car.gate, now) == OPEN:
+        if self._shared.gate_mode(car.command.gate, now) == OPEN:
             return ModeResult.ADMIT
         others = self._owners_in_time(car, now)  # First, because it may reserve shares.
         now_ms = self._shared.clock.cluster_time_ms(now)

@@ -38,7 +38,7 @@ def is_passback(state: LotState, car: PendingEnter, now_ms: int) -> bool:
     if state.metadata.policy != FORGIVING:
         return bool(counted) and likely_exit(state.stays, counted) is None
     return any(
-        stay.gate != car.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
+        stay.gate != car.command.gate and abs(now_ms - stay_since_ms(stay)) < PASSBACK_MS
         for stay in counted
     )
 

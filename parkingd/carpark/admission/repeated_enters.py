@@ -68,11 +68,12 @@ class RepeatedEnters:
         """
         shared = self._shared
         car.waiting = None
-        if car.passage is not None:
+        if car.command.passage is not None:
             plate = None if is_unreadable(car.key) else car.key
             now_ms = shared.event_time_ms(now)
             placed = passages.place(
-                shared, Message(car.passage, car.request, plate, car.gate, True, now_ms)
+                shared,
+                Message(car.command.passage, car.request, plate, car.command.gate, True, now_ms),
             )
             if isinstance(placed, Failure):
                 return placed
@@ -87,7 +88,7 @@ class RepeatedEnters:
                 judged = denied
             else:
                 stay = self._waiting_cars.entry(
-                    car.key, car.gate, now, car.earlier, waits=is_reading
+                    car.key, car.command.gate, now, car.command.earlier, waits=is_reading
                 )
                 if stay is not None:
                     car.waiting = stay
@@ -114,13 +115,15 @@ class RepeatedEnters:
     def _just_denied(self, car: PendingEnter, now: Now) -> str | None:
         """The blocked plate that was just denied at this gate, if this request is probably a worse
         reading of the same car; otherwise None."""
-        denied = self._denied.get(car.gate)
+        denied = self._denied.get(car.command.gate)
         if denied is None or denied.reason is not Denial.PLATE_DENIED:
             return None
         now_ms = self._shared.clock.cluster_time_ms(now)
         if not self._shared.replica.state.rights_of(denied.plate, now_ms).is_blocked:
             return None  # Its entry has changed, and must not admit another plate.
-        is_same_passage = car.passage is not None and car.passage.id == denied.passage
+        is_same_passage = (
+            car.command.passage is not None and car.command.passage.id == denied.passage
+        )
         if is_same_passage and not is_unreadable(car.key):
             return None  # The camera corrects itself.
         reread_ms = self._shared.replica.state.metadata.reread_ms
@@ -140,7 +143,7 @@ class RepeatedEnters:
         if before is None or before.group in ("", car.group):
             return None
         is_full = state.group_spaces(now_ms).room(car.group) <= 0
-        if is_full and self._shared.gate_mode(car.gate, now) != OPEN:
+        if is_full and self._shared.gate_mode(car.command.gate, now) != OPEN:
             return Refusal(Denial.FULL, "the first reading was admitted to a reserved space")
         return None
 
@@ -160,7 +163,9 @@ class RepeatedEnters:
         else:
             warnings = (placed.warning,)
         if not is_unreadable(car.key) and warnings[0] == WARNING_READ_AGAIN:
-            self._note(car.key if WARNING_CORRECTED in warnings else stay.plate, car.gate, now)
+            self._note(
+                car.key if WARNING_CORRECTED in warnings else stay.plate, car.command.gate, now
+            )
         if placed is not None:
             passages.note_message(self._shared, placed, now)
         return warnings
@@ -170,10 +175,10 @@ class RepeatedEnters:
         rereads = self._rereads
         is_final = self._shared.replies.acts is None
         similar_plates: tuple[str, ...] = ()
-        if not (is_final and rereads.note_if_distinct(car.key, car.gate, now)):
-            similar_plates = rereads.recent_similar_plates(car.key, car.gate, now)
-            self._note(car.key, car.gate, now)
-        self._denied.pop(car.gate, None)
+        if not (is_final and rereads.note_if_distinct(car.key, car.command.gate, now)):
+            similar_plates = rereads.recent_similar_plates(car.key, car.command.gate, now)
+            self._note(car.key, car.command.gate, now)
+        self._denied.pop(car.command.gate, None)
         if car.placed is not None:
             passages.note_message(self._shared, car.placed, now)
         return tuple(map(just_read, similar_plates))
@@ -187,15 +192,15 @@ class RepeatedEnters:
         journal line: it does not if the gate still shows the same denial for this car."""
         if reason is Denial.PASSAGE_ENDED:
             return False
-        passage = car.request if car.passage is None else car.passage.id
+        passage = car.request if car.command.passage is None else car.command.passage.id
         shared = self._shared
-        before = self._denied.get(car.gate)
+        before = self._denied.get(car.command.gate)
         cars, now_ms = shared.journal.gate_cars(), shared.clock.cluster_time_ms(now)
-        cars.note_denied_reading(car.gate, car.key, now_ms)
-        last = cars.last(car.gate, now_ms)
+        cars.note_denied_reading(car.command.gate, car.key, now_ms)
+        last = cars.last(car.command.gate, now_ms)
         if before and last and (last.reason, last.plate) != (before.reason, before.shown):
             before = None  # Another car has come since.
-        is_repeated = reason == car.earlier.denial
+        is_repeated = reason == car.command.earlier.denial
         if not is_repeated and before is not None and before.reason is reason:
             reread_ms = shared.replica.state.metadata.reread_ms
             is_reread = before.plate == car.key and now.mono_ms - before.mono_ms < reread_ms
@@ -203,7 +208,7 @@ class RepeatedEnters:
         if self._just_denied(car, now) in (None, car.key):
             shown = last.plate if last and is_repeated else car.key
             denied = _Denied(car.key, reason, passage, now.mono_ms, shown)
-            shared.replies.when_decided(partial(self._denied.__setitem__, car.gate, denied))
+            shared.replies.when_decided(partial(self._denied.__setitem__, car.command.gate, denied))
             if car.waiting is None:
-                self._waiting_cars.note_car(car.key, car.gate, now)
+                self._waiting_cars.note_car(car.key, car.command.gate, now)
         return not is_repeated

@@ -40,14 +40,14 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) 
     """Find the first rule that denies the car: closed gate, denied plate, anti-passback,
     visitor."""
     modes = state.metadata.modes
-    mode = modes.value(car.gate, time)
+    mode = modes.value(car.command.gate, time)
     if mode == CLOSED:
         return Refusal(Denial.GATE_CLOSED)
     if car.listed is not None and car.is_blocked and mode != OPEN:
         return Refusal(Denial.PLATE_DENIED, car.listed.reason)
     if car.waiting is None and is_passback(state, car, now_ms):
-        return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.gate))
-    if car.listed is None and mode != OPEN and modes.admits_only_known(car.gate, time):
+        return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.command.gate))
+    if car.listed is None and mode != OPEN and modes.admits_only_known(car.command.gate, time):
         refusal = car.lapse or _unlisted(state, car.key)
         # Without the true time, nobody can tell whether a holder comes within the ticket's hours.
         may_be_on_time = not time.is_trusted and refusal.reason is Denial.UNKNOWN_PLATE

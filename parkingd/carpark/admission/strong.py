@@ -30,7 +30,7 @@ class StrongAdmission:
         current one may take the last space, or the last place of this car's permit or group."""
         replica = self._shared.replica
         now_ms = self._shared.clock.cluster_time_ms(now)
-        if self._shared.gate_mode(car.gate, now) == OPEN:
+        if self._shared.gate_mode(car.command.gate, now) == OPEN:
             return ModeResult.ADMIT
         if is_last_place_drafted(replica.state, car, replica.drafts or (), now_ms):
             return ModeResult.WAIT

@@ -24,7 +24,7 @@ from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.outcome import Failure
-from parkingd.protocol.consensus.requests import Request
+from parkingd.protocol.consensus.requests import FixedDeadline, Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.saved_values import (
@@ -193,7 +193,9 @@ class ExitQueue:
         def retry_later(_: Failure) -> None:
             self._submitted.discard(request)
 
-        self._consensus.submit(Request(decide, retry_later, now.mono_ms + ATTEMPT_MS), now)
+        self._consensus.submit(
+            Request(decide, retry_later, FixedDeadline(now.mono_ms + ATTEMPT_MS)), now
+        )
 
     def _left_ms(self, queued: QueuedExit, now: Now) -> int:
         """When the car left, according to the current cluster time."""

@@ -5,7 +5,7 @@ from the message, so the copies count once. For a message without an id, the nod
 `carpark.lanes.broadcasts`.
 
 A retained message never records a car. Any other message that has waited is a late request
-(`carpark.api.late_requests`): it admits no car, and is recorded as of its arrival. So cars are
+(`carpark.calls.late_requests`): it admits no car, and is recorded as of its arrival. So cars are
 submitted in order, but none waits for the response to the car before it.
 """
 

@@ -12,7 +12,7 @@ from itertools import islice
 from typing import Any, Final
 
 from parkingd.carpark.api.commands import Verb
-from parkingd.carpark.api.late_requests import UNATTENDED_MS
+from parkingd.carpark.calls.late_requests import UNATTENDED_MS
 from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.checkup import doctor
 from parkingd.client.operations import searches

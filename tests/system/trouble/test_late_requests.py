@@ -1,4 +1,4 @@
-"""HTTP clients and cameras of a paused daemon: see `carpark.api.late_requests`."""
+"""HTTP clients and cameras of a paused daemon: see `carpark.calls.late_requests`."""
 
 import json
 import socket
@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from parkingd.carpark.api.late_requests import UNATTENDED_MS
+from parkingd.carpark.calls.late_requests import UNATTENDED_MS
 from tests.support.api import TOKENS, tokens
 from tests.support.harness import Cluster, Daemon, agree, frozen
 from tests.support.polling import TIMEOUT_S, until

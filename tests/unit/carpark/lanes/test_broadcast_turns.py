@@ -6,9 +6,9 @@ import pytest
 
 from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.commands import ForgetPlate, SetRule
-from parkingd.carpark.api.late_requests import UNATTENDED_MS
 from parkingd.carpark.api.outcomes import Change, Decision, Entry
 from parkingd.carpark.api.reading_warnings import WARNING_OPPOSITE
+from parkingd.carpark.calls.late_requests import UNATTENDED_MS
 from parkingd.carpark.lanes import broadcasts
 from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER, SPREAD_MS, Announcements
 from parkingd.carpark.lanes.broadcasts import LAST_TURN_MS, REJOIN_MS

@@ -12,8 +12,8 @@ from parkingd.carpark.api.commands import (
     SetSpaces,
     Track,
 )
-from parkingd.carpark.api.late_requests import UNATTENDED_MS
 from parkingd.carpark.api.outcomes import Decision, Entry, Exit, Lot
+from parkingd.carpark.calls.late_requests import UNATTENDED_MS
 from parkingd.protocol.api.outcome import CANCELLED, TOO_LATE
 from parkingd.protocol.wire.messages import Delta, EnterAsk, PullReply
 from tests.support.scripted import Box, Stage

@@ -13,7 +13,6 @@ A late `track`, `exit` or `back_out` reports a fact. It is recorded as of its ar
 client may have got another response elsewhere, or a person may have decided otherwise since.
 """
 
-from collections.abc import Callable
 from typing import Final
 
 from parkingd.carpark.api.commands import (
@@ -21,6 +20,7 @@ from parkingd.carpark.api.commands import (
     Command,
     Reading,
 )
+from parkingd.carpark.calls.call import Call
 from parkingd.core.time.ids import Now
 
 UNATTENDED_MS: Final = 2_000
@@ -33,12 +33,6 @@ RECORD_MS: Final = 60_000
 snapshot after a pause loses the reading. If doubled, late readings fill the request queue for
 longer."""
 
-UNTIMED_MAX: Final = 4_096
-"""When this many requests without a deadline are tracked, the expired ones are dropped."""
-
-type IsLate = Callable[[int, Command, int], bool]
-"""Whether the pending request with this handle, command and deadline is late."""
-
 
 def late_deadline_ms(command: Command, now: Now) -> int | None:
     """The new deadline of a request whose client may have given up; None if it must have no effect.
@@ -50,36 +44,28 @@ def late_deadline_ms(command: Command, now: Now) -> int | None:
     return now.mono_ms + RECORD_MS if is_dated else None
 
 
-class LateRequests:
-    """Decides which requests are late: their client has given up, or may have."""
+def is_late_at_start(call: Call, now: Now) -> bool:
+    """Whether a call is late before the node begins to perform it."""
+    if now.mono_ms >= call.deadline_ms:
+        return True
+    return call.arrived_ms is not None and _is_unattended(call, now.mono_ms - call.arrived_ms)
 
-    def __init__(self) -> None:
-        self._untimed: dict[int, int] = {}
-        """Handle -> deadline, for each recent change whose client has stated no deadline."""
 
-    def deadline_ms(
-        self, handle: int, command: Command, deadline_ms: int, arrived_ms: int | None, now: Now
-    ) -> int | None:
-        """The deadline with which a new request is performed; None if it must have no effect. The
-        arguments are those of `Node.submit`."""
-        if now.mono_ms >= deadline_ms:
-            return late_deadline_ms(command, now)
-        if arrived_ms is None or not VERB_OF_COMMAND[type(command)].changes:
-            return deadline_ms
-        if now.mono_ms - arrived_ms >= UNATTENDED_MS:
-            return late_deadline_ms(command, now)
-        if len(self._untimed) >= UNTIMED_MAX:
-            self._untimed = {it: ms for it, ms in self._untimed.items() if ms > now.mono_ms}
-        self._untimed[handle] = deadline_ms
-        return deadline_ms
+def is_late_after_pause(call: Call, gap_ms: int, now: Now) -> bool:
+    """Whether a pause of this length has made a pending call late."""
+    if now.mono_ms >= call.deadline_ms:
+        # Any other call expires at its deadline anyway, with the reason that its queue gives.
+        return late_deadline_ms(call.command, now) is not None
+    return call.arrived_ms is not None and _is_unattended(call, gap_ms)
 
-    def after_pause(self, gap_ms: int, now: Now) -> IsLate:
-        """A function that says which pending requests are late after a pause of this length. A
-        request that is not a reading expires at its deadline anyway."""
 
-        def is_late(handle: int, command: Command, deadline_ms: int) -> bool:
-            if now.mono_ms >= deadline_ms:
-                return late_deadline_ms(command, now) is not None
-            return gap_ms >= UNATTENDED_MS and handle in self._untimed
+def _is_unattended(call: Call, waited_ms: int) -> bool:
+    return waited_ms >= UNATTENDED_MS and VERB_OF_COMMAND[type(call.command)].changes
 
-        return is_late
+
+def renew(call: Call, now: Now) -> bool:
+    """Give a late reading a new deadline. Returns False if the call must have no effect."""
+    deadline_ms = late_deadline_ms(call.command, now)
+    if deadline_ms is not None:
+        call.deadline_ms = deadline_ms
+    return deadline_ms is not None
