@@ -19,8 +19,10 @@ from typing import Final
 
 from parkingd import __version__
 from parkingd.cli.commands.ctl_commands import run
+from parkingd.cli.grammar.commands import COMMANDS
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.parsing import parse
+from parkingd.cli.grammar.verb_arguments import dest_of
 from parkingd.cli.session.ctl_session import (
     EXIT_BUG,
     EXIT_DONE,
@@ -45,7 +47,8 @@ garbage collection takes an eighth of its time.
 
 LOCAL_TIME_COMMANDS: Final = ("list", "report", "top")
 """These use local time in every output format."""
-TIME_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period", "time")
+TIME_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period")
+"""The flags with a time, among those that are declared by hand."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -107,8 +110,12 @@ def _follow_time_zone(command: str, session: Session) -> None:
     if given.get("zone"):
         return
     ControlClient.on_zone = use_zone
-    has_time = any(isinstance(given.get(name), str) for name in TIME_ARGUMENTS)
-    if has_time or _is_import(command, session) or given.get("days") or given.get("hours"):
+    if (
+        _given_times(session)
+        or _is_import(command, session)
+        or given.get("days")
+        or given.get("hours")
+    ):
         session.greet()
 
 
@@ -119,11 +126,17 @@ def _check_time_zone(command: str, session: Session) -> None:
         return
     reason = f"the time zone {zone!r} in TZ is unknown here"
     hint = "correct TZ, or install the package tzdata"
-    times = [it for name in TIME_ARGUMENTS if isinstance(it := vars(session.args).get(name), str)]
+    times = _given_times(session)
     if _is_import(command, session) or any(map(is_local_time, times)):
         raise UsageError(reason, hint)
     if times or command in LOCAL_TIME_COMMANDS or session.output == "table":
         session.note("unknown_time_zone", f"{reason}, so local times are UTC", hint)
+
+
+def _given_times(session: Session) -> list[str]:
+    derived = (dest_of(row) for row in COMMANDS[session.command].rows if row[1] == "time")
+    values = map(vars(session.args).get, (*TIME_ARGUMENTS, *derived))
+    return [it for it in values if isinstance(it, str)]
 
 
 def _is_import(command: str, session: Session) -> bool:

@@ -22,6 +22,7 @@ from tools.docs import (
     office_choices,
     reference,
     releases,
+    shell_rows,
     verbs,
     version_copies,
     warning_table,
@@ -54,7 +55,8 @@ def _picture() -> str:
 
 
 MADE: dict[str, Callable[[], str]] = {
-    # First: the picture imports the client, whose methods may name a class that is new.
+    shell_rows.PATH: shell_rows.module,
+    # Early: the picture imports the client, whose methods may name a class that is new.
     "parkingd/client/answers.py": _inserted(
         "parkingd/client/answers.py",
         client_answers.classes,

@@ -2,7 +2,7 @@
 
 The table is the only declaration of a verb's name, arguments, bounds, roles and preconditions. The
 parser of the control socket, the HTTP API, its OpenAPI document, the node's dispatcher and the
-reference are driven by it.
+reference are driven by it. So is the shell, through the copy that ``python -m tools.docs`` writes.
 
 Plates arrive as they were typed; the node normalises them. Everything else has been checked for
 type and range by `parse_command`, the only way from an untrusted map to a command.
@@ -792,6 +792,7 @@ class Verb:
     name: str
     command: type[Command | Direct]
     about: str
+    """Its description in the HTTP API, the reference and the help of the shell."""
     answer: str
     """The kind of the JSON object that answers it."""
     roles: tuple[str, ...]
@@ -834,12 +835,24 @@ _OPERATORS: Final = (OPERATOR,)
 
 _REQUEST: Final = Argument("request", types.REQUEST_ID)
 _PLATE: Final = required("plate", types.PLATE, "The plate, in any spelling")
-_GATE: Final = required("gate", types.GATE, "The number of the gate")
+_GATE: Final = required("gate", types.GATE, "The number of the gate, from 1")
 _READING: Final = (_PLATE._replace(type=types.PLATE_READ), _GATE, _REQUEST)
-_TIME: Final = Argument("time_ms", types.TIME, "The time of the event, if it is in the past")
+_TIME: Final = Argument(
+    "time_ms", types.TIME, "The time of the event, if it is recorded late; default: now"
+)
 _PASSAGE: Final = (
-    Argument("passage", types.PASSAGE, "The camera's id of the car, equal in all its messages"),
-    Argument("revision", types.REVISION, "A number that grows with each message of the passage"),
+    Argument(
+        "passage",
+        types.PASSAGE,
+        "The camera's id of this car at this gate; a later message with the same id corrects the"
+        " plate or the direction",
+    ),
+    Argument(
+        "revision",
+        types.REVISION,
+        "A counter or timestamp that grows with each message of the passage; an older message"
+        " changes nothing; default: the order of arrival",
+    ),
 )
 _VIEW_FLAGS: Final = ("is_gone", "is_assumed", "is_beside", "is_broadcast")
 _VIEW: Final = (
@@ -1000,52 +1013,61 @@ def _prepare_past(fields: Fields) -> Fields:
 
 VERBS: Final = {verb.name: verb for verb in (
     # Cars.
-    Verb("enter", AskToEnter, "Ask whether a car may come in", "Decision", _LANES,
-         (*_READING, Argument("seen", types.FENCE, "The greatest fence that the barrier has seen"),
+    Verb("enter", AskToEnter, "Request entry for a car", "Decision", _LANES,
+         (*_READING,
+          Argument("seen", types.FENCE, "The greatest fence that the barrier has seen; give it when"
+                   " the barrier has rejected the fence of the last decision"),
           *_PASSAGE, *_VIEW),
          changes=True, prepare=_prepare_reading),
-    Verb("track", Track, "Record a car that came in, even if the car park is full", "Entry",
+    Verb("track", Track, "Record that a car entered, with no admission check", "Entry",
          _LANES, (*_READING, _TIME, *_PASSAGE, *_VIEW), changes=True, prepare=_prepare_reading),
-    Verb("exit", RecordExit, "Record a car that left", "Exit", _LANES,
+    Verb("exit", RecordExit, "Record that a car left, even an unknown one", "Exit", _LANES,
          (*_READING, _TIME, *_PASSAGE, *_VIEW), changes=True, prepare=_prepare_reading),
     Verb("back_out", BackOut, "Withdraw the entry or exit of a car that turned back", "Change",
          _LANES, (*_READING, _TIME, *_PASSAGE, Argument("is_entry", types.FLAG)),
          changes=True, prepare=_prepare_reading),
-    Verb("let_in", LetIn, "Record a car whatever the rules say, and open the barrier", "Change",
+    Verb("let_in", LetIn, "Record a car despite the rules, and open the barrier", "Change",
          _STAFF, (*_READING, _REASON, *_WAITING), changes=True),
     Verb("import_rows", ImportRows, "Import past entries and exits; duplicate rows are skipped",
          "ImportResult", _OPERATORS, (required("rows", IMPORT_ROWS, "The cars"),), changes=True),
     Verb("correct", Correct, "Correct the plate of a car that is inside", "Change", _STAFF,
          (required("old", types.PLATE, "The plate that was read", "old_plate"),
-          required("new", types.PLATE, "The correct plate", "new_plate"), _REQUEST),
+          required("new", types.PLATE, "The correct plate; refused if it is already inside",
+                   "new_plate"), _REQUEST),
          changes=True),
     Verb("correct_to_exit", CorrectToExit, "Turn the last entry of a car into an exit", "Exit",
          _STAFF, (_PLATE, _REQUEST), changes=True),
     Verb("remove", Remove, "Remove a car that is no longer inside", "Change", _STAFF,
-         (_PLATE, Argument("dot", types.DOT, "Only this stay"),
-          Argument("exit", types.DOT, "The unmatched exit of this car"), _REASON, _REQUEST),
+         (_PLATE,
+          Argument("dot", types.DOT, "Only this stay from `conflicts`; default: every stay of the"
+                   " plate that this node knows"),
+          Argument("exit", types.DOT,
+                   "The car's exit from `unmatched`; this also settles that exit"),
+          _REASON, _REQUEST),
          changes=True, prepare=_prepare_remove),
-    Verb("forget_plate", ForgetPlate, "Erase a plate from the journal", "Change",
+    Verb("forget_plate", ForgetPlate, "Erase a plate on every node and in its backups", "Change",
          _OPERATORS, (_PLATE,), changes=True),
-    Verb("vehicles", ReadVehicles, "List the cars inside", "VehicleList", _READERS,
-         (Argument("longest", Number(1, 1_000)),)),
-    Verb("where", Where, "Whether a car is inside, and since when", "Vehicle", _READERS, (_PLATE,)),
-    Verb("search", SearchPlates, "Find plates by a part, or by their holder, note or permit",
+    Verb("vehicles", ReadVehicles, "List the cars inside, and those probably gone", "VehicleList",
+         _READERS, (Argument("longest", Number(1, 1_000)),)),
+    Verb("where", Where, "Show whether a car is inside", "Vehicle", _READERS, (_PLATE,)),
+    Verb("search", SearchPlates, "Find cars by plate, holder, note or permit",
          "SearchResult", _READERS,
          (required("text", types.SEARCH_TEXT, "Part of a plate, a holder or a note; or a permit"),
           Argument("limit", Number(1, 100), "The maximum number of plates", default=8)),
          needs_quorum=False),
-    Verb("conflicts", ReadConflicts, "Plates that are inside more than once", "ConflictList",
+    Verb("conflicts", ReadConflicts, "List plates that are inside more than once", "ConflictList",
          _READERS),
-    Verb("unmatched", ReadUnmatched, "Exits that matched no car", "UnmatchedList", _READERS,
-         (Argument("dot", types.DOT, "Only the exit with this dot"),)),
+    Verb("unmatched", ReadUnmatched, "List exits that matched no car, and similar plates",
+         "UnmatchedList", _READERS, (Argument("dot", types.DOT, "Only the exit with this dot"),)),
 
     # The lot and its settings.
-    Verb("lot", ReadLot, "The occupancy and state of the car park", "Lot", ROLES),
-    Verb("gates", ReadGates, "Which node serves which gate", "GateList", ROLES, needs_quorum=False),
-    Verb("office", ReadOffice, "The occupancy, latest cars, devices and warnings",
+    Verb("lot", ReadLot, "Show how many spaces are taken and free", "Lot", ROLES),
+    Verb("gates", ReadGates, "List the gates and which node serves each", "GateList", ROLES,
+         needs_quorum=False),
+    Verb("office", ReadOffice, "Show the occupancy, latest cars, devices and warnings",
          "Office", _READERS, needs_quorum=False),
-    Verb("settings", ReadSettings, "The settings of the car park", "SettingList", _READERS),
+    Verb("settings", ReadSettings, "Show what was set, by whom, when and why", "SettingList",
+         _READERS),
     _setting("set_spaces", SetSpaces, "Set the number of spaces",
              required("spaces", Number(1, SPACES_MAX), "Spaces of the car park")),
     _setting("set_group_spaces", SetGroupSpaces,
@@ -1087,7 +1109,7 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("devices_apply", ApplyDevices, "Replace all devices by those of a file",
          "DeviceChangeList", _OPERATORS,
          (required("file", types.DEVICE_FILE, "The TOML text"),
-          Argument("dry_run", types.FLAG, "Only say what would change", default=False),
+          Argument("dry_run", types.FLAG, "Only say what the file would change", default=False),
           Argument("remove", types.FLAG, "Remove the devices that the file lacks", default=False),
           _REASON),
          changes=True),
@@ -1100,11 +1122,14 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("notify_add", notify.AddRecipient, "Add or replace a recipient of notifications", "Change",
          _OPERATORS,
          (_NAME, required("url", nonempty_text(URL_LENGTH_MAX), "An Apprise URL"),
+          Argument("waiting", types.FLAG, "Also report a driver who has waited 15 s at a gate, with"
+                   " a link to the office"),
           Argument("blocked", types.FLAG, "Also report blocked plates, and similar ones"),
-          Argument("marked", types.DISPLAY_NAME, "Also plates with this word in group or note"),
-          Argument("only_plates", types.FLAG, "Send no warnings"),
-          Argument("heartbeat", types.FLAG, "Only call this HTTP URL while the car park works"),
-          Argument("waiting", types.FLAG, "Also report a driver who waits at a gate")),
+          Argument("marked", types.DISPLAY_NAME,
+                   "Also report a known plate with this word in its group or note"),
+          Argument("only_plates", types.FLAG, "Send this recipient no warnings"),
+          Argument("heartbeat", types.FLAG, "Send no messages, but call this HTTP URL every 2"
+                   " minutes while the car park works")),
          changes=True, needs_quorum=False, prepare=notify.prepare_add),
     Verb("notify_test", notify.CheckRecipient, "Send a test message from this node",
          "RecipientList", _OPERATORS, (_NAME,), changes=True, needs_quorum=False),
@@ -1146,7 +1171,7 @@ VERBS: Final = {verb.name: verb for verb in (
          changes=True),
 
     # Tokens and accounts.
-    Verb("tokens", access.ReadTokens, "The tokens of the car park and of this node's file",
+    Verb("tokens", access.ReadTokens, "List the tokens of the car park and of this node's file",
          "TokenList", _OPERATORS, needs_quorum=False),
     _granting("token_add", access.AddToken, "Create a token; only this response shows it", "Token",
               _NAME, required("role", Choice(ROLES), "What the token may do")),
@@ -1154,7 +1179,7 @@ VERBS: Final = {verb.name: verb for verb in (
               required("file", nonempty_text(TOKEN_FILE_BYTES_MAX), "The text of the file")),
     Verb("token_remove", access.RemoveToken, "Remove every token of this name for good",
          "Revocation", _OPERATORS, (_NAME,), changes=True, needs_quorum=False),
-    Verb("users", access.ReadUsers, "The accounts of the office", "UserList", _OPERATORS,
+    Verb("users", access.ReadUsers, "List the accounts of the office", "UserList", _OPERATORS,
          needs_quorum=False),
     _granting("user_add", access.AddUser, "Create an account, and the link that sets its password",
               "UserLink", _NAME, required("role", Choice(ACCOUNT_ROLES), "What it may do")),
@@ -1171,8 +1196,9 @@ VERBS: Final = {verb.name: verb for verb in (
          (_ACCOUNT_ID, Argument("session", nonempty_text(32), default=""),
           Argument("until_ms", types.TIME)),
          changes=True, needs_quorum=False),
-    Verb("access_confirm", access.ConfirmAccess, "Accept the tokens and accounts of a backup",
-         "Change", _OPERATORS, changes=True, needs_quorum=False),
+    Verb("access_confirm", access.ConfirmAccess,
+         "Accept the tokens and accounts of a restored backup", "Change", _OPERATORS,
+         changes=True, needs_quorum=False),
 
     # History.
     Verb("journal", ReadJournal, "Read the journal, or wait for new lines by long polling",
@@ -1204,12 +1230,13 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("log", ReadLog, "The events that are still in the replication log", "EventList", ()),
 
     # The node and its cluster.
-    Verb("status", ReadStatus, "The status of this node and its car park", "Status", ROLES,
+    Verb("status", ReadStatus, "Show the health of this node and the car park", "Status", ROLES,
          needs_quorum=False),
     Verb("version", Version, "The daemon's version", "Version", ROLES, needs_quorum=False),
     Verb("machine", ReadMachine, "The disk, certificates and backups, for `doctor`", "Machine", (),
          needs_quorum=False),
-    Verb("members", ReadMembers, "The known nodes", "MemberList", _READERS, needs_quorum=False),
+    Verb("members", ReadMembers, "List the nodes of the car park", "MemberList", _READERS,
+         needs_quorum=False),
     Verb("cameras", ReadCameras, "The cameras of all nodes, and what each has sent", "CameraList",
          _READERS, (Argument("name", nonempty_text(NAME_LENGTH_MAX), "Only this camera"),),
          needs_quorum=False),
@@ -1220,13 +1247,13 @@ VERBS: Final = {verb.name: verb for verb in (
          (required("name", nonempty_text(NAME_LENGTH_MAX), "A camera of this node"),
           required("message", nonempty_text(CAMERA_TEXT_MAX), "JSON, XML or a form, as text")),
          changes=True, needs_quorum=False),
-    Verb("discover", ReadCandidates, "The addresses that discovery has found", "CandidateList",
-         _READERS, needs_quorum=False),
+    Verb("discover", ReadCandidates, "List the peer addresses tried, with the results",
+         "CandidateList", _READERS, needs_quorum=False),
     Verb("digest", ReadDigest, "Compare the state checksums of all nodes", "Digest", _READERS,
          needs_quorum=False),
-    Verb("replicas", ReadReplicas, "The version vectors of all nodes, and what each lacks",
+    Verb("replicas", ReadReplicas, "Show the version vectors, and what each node lacks",
          "ReplicaList", _READERS, needs_quorum=False),
-    Verb("wait", WaitFor, "Wait until conditions hold", "Wait", _READERS,
+    Verb("wait", WaitFor, "Wait for conditions", "Wait", _READERS,
          (required("conditions", CONDITIONS, "Such as members=3, inside>=1, past or ready"),),
          needs_quorum=False),
     Verb("invite", Invite, "Create an invitation for a new node; it contains the cookie",
@@ -1234,20 +1261,21 @@ VERBS: Final = {verb.name: verb for verb in (
          (required("valid_s", Number(1, INVITATION_S_MAX),
                    "The lifetime of the invitation in seconds"),),
          changes=True, needs_quorum=False),
-    Verb("join", Join, "Connect to the node at this address, and merge the two car parks",
+    Verb("join", Join, "Connect this node to another one, and merge their car parks",
          "Join", _OPERATORS,
          (required("host", nonempty_text(253), "A name or an IP address"),
           required("port", Number(1, PORT_MAX), "The port of that node, usually 7744")),
          changes=True, needs_quorum=False),
-    Verb("isolate", Isolate, "Cut this node off from its peers for a time", "Isolation", (),
+    Verb("isolate", Isolate, "Cut this node off from its peers, to try a partition",
+         "Isolation", (),
          (required("duration_s", Number(0, ISOLATION_S_MAX), "Seconds from now; 0 ends it"),),
          changes=True, needs_quorum=False),
     Verb("forget_member", ForgetMember, "Decommission a node that will not return", "Change",
          _OPERATORS, (required("name", nonempty_text(NAME_LENGTH_MAX), "The name of the node"),),
          changes=True, needs_quorum=False),
-    Verb("leave", Leave, "Hand over the gates and stop the daemon of this node", "Left", _OPERATORS,
+    Verb("leave", Leave, "Hand over the gates and stop the daemon", "Left", _OPERATORS,
          changes=True, needs_quorum=False, names_node=True),
-    Verb("backup", Backup, "Copy the database to the client in parts, or to a file", "Backup", (),
+    Verb("backup", Backup, "Copy this node's database while it runs", "Backup", (),
          (Argument("path", types.ABSOLUTE_PATH), Argument("copy", nonempty_text(NAME_LENGTH_MAX)),
           Argument("offset", Number(0, 2**53), default=0)), changes=True, needs_quorum=False),
 )}  # fmt: skip

@@ -1,4 +1,4 @@
-"""The commands `token`, `user` and `access`. Each sends the verb ``COMMAND_ACTION``."""
+"""The commands `token` and `user`. Each sends the verb ``COMMAND_ACTION``."""
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.client.control.client import Trouble
@@ -6,11 +6,9 @@ from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.values.limits import TOKEN_FILE_BYTES_MAX
 
 
-def change_access(command: str, session: Session) -> int:
+def change_access(session: Session) -> int:
     """Run the action. A new token or link is the only line on standard output."""
-    given = session.args
-    if command == "access":
-        return session.emit(session.call("access_confirm", {}))
+    command, given = session.command, session.args
     args = {"name": given.name_or_file} | ({"role": given.role} if given.role else {})
     if given.action == "adopt":
         args = {"file": read_text(given.name_or_file, TOKEN_FILE_BYTES_MAX)}

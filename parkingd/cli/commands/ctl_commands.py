@@ -1,4 +1,4 @@
-"""Maps each parkingd-ctl command to its requests, and the response to an exit status."""
+"""The commands that are not plain: each sends several requests, or has its own exit status."""
 
 # ruff: noqa: PLC0415 - only the chosen command is loaded
 
@@ -6,14 +6,13 @@ import os
 import re
 import time
 from collections.abc import Callable, Mapping
-from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 from parkingd import __version__
 from parkingd.carpark.api.conditions import COUNTED, FLAGS
 from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
-from parkingd.cli.grammar.commands import COMMANDS
+from parkingd.cli.commands.generic import run_plain, send
 from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
@@ -25,7 +24,7 @@ from parkingd.cli.session.ctl_session import (
 from parkingd.cli.session.private_output import protect_output
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
-from parkingd.cli.text.times import duration_s, parse_event_time, parse_next
+from parkingd.cli.text.times import duration_s, parse_next
 from parkingd.client.control.client import CODE_NO_DAEMON, Trouble
 from parkingd.client.operations.conventions import (
     CONDITION_FORMS,
@@ -44,50 +43,15 @@ from parkingd.system.time_zones import stored_zone
 START_POLL_S: Final = 0.1
 """How often `wait` polls for a daemon that has not started yet."""
 
-_DOT: Final = re.compile(r'\[?"?(?P<replica>[0-9a-fA-F]{16})"?[:,] *(?P<seq>[0-9]{1,15})\]?')
-_FENCE: Final = re.compile(
-    r'\[?(?P<epoch>[0-9]{1,15})[:,] *"?(?P<score>[0-9a-fA-F]{16})"?[:,] *'
-    r'"?(?P<owner>[A-Za-z0-9][A-Za-z0-9._-]{0,62})"?\]?'
-)
-
 
 def run(command: str, session: Session) -> int:
     """Run the command and return the exit status."""
     protect_output(command, session.args, session.out)
-    described = COMMANDS[command]
-    if not described.verb:
-        return _RUNNERS[command](session)
-    args = {
-        name: session.plate if name == "plate" else getattr(session.args, name)
-        for name in described.sends
-    }
-    send = session.change if described.changes else session.call
-    return session.emit(send(described.verb, args))
-
-
-def _track(session: Session) -> int:
-    return session.emit(session.change("track", _reading(session)))
-
-
-def _back_out(session: Session) -> int:
-    return session.emit(session.change("back_out", _reading(session)))
-
-
-def _reading(session: Session) -> dict[str, Any]:
-    """The request arguments for a plate reading, without those that the user has not given."""
-    given = session.args
-    args = {"plate": session.plate, "gate": given.gate}
-    args |= {"passage": given.passage, "revision": given.revision}
-    if getattr(given, "time", None) is not None:
-        args["time_ms"] = parse_event_time("--time", given.time, time.time_ns() // 1_000_000)
-    return {name: value for name, value in args.items() if value is not None}
+    return _RUNNERS.get(command, run_plain)(session)
 
 
 def _enter(session: Session) -> int:
-    args = _reading(session)
-    if session.args.seen is not None:
-        args["seen"] = parse_fence(session.args.seen)
-    answer = session.change("enter", args)
+    answer = send(session)
     status = session.emit(answer)
     if isinstance(answer, Trouble):
         return status
@@ -100,7 +64,7 @@ def _exit(session: Session) -> int:
     """Record the exit first. If it matched no car, query the similar plates inside afterwards; that
     query never changes the exit status.
     """
-    answer = session.change("exit", _reading(session))
+    answer = send(session)
     if isinstance(answer, Trouble) or answer["matched"] != "none":
         return session.emit(answer)
     replica, seq = answer["dot"]
@@ -119,7 +83,7 @@ def _exit(session: Session) -> int:
 
 def _vehicles(session: Session) -> int:
     if session.args.older_than is None:
-        return session.emit(session.call("vehicles", {}))
+        return run_plain(session)
     from parkingd.cli.commands.finding import list_older
 
     return list_older(session)
@@ -132,7 +96,7 @@ def _where(session: Session) -> int:
 
 
 def _conflicts(session: Session) -> int:
-    answer = session.call("conflicts", {})
+    answer = send(session)
     status = session.emit(answer)
     if not isinstance(answer, Trouble) and answer["items"]:
         session.advise(
@@ -145,14 +109,14 @@ def _conflicts(session: Session) -> int:
 
 def _members(session: Session) -> int:
     if session.args.action is None:
-        return session.emit(session.call("members", {}))
+        return run_plain(session)
     return session.emit(session.call("forget_member", {"name": session.args.member}))
 
 
-def _access(command: str, session: Session) -> int:
+def _access(session: Session) -> int:
     from parkingd.cli.commands.access import change_access
 
-    return change_access(command, session)
+    return change_access(session)
 
 
 def _devices(session: Session) -> int:
@@ -185,7 +149,7 @@ def _cameras(session: Session) -> int:
 
 
 def _leave(session: Session) -> int:
-    answer = session.call("leave", {})
+    answer = send(session)
     status = session.emit(answer)
     if not isinstance(answer, Trouble) and session.socket and not await_end(session.socket):
         session.warn([f"the node has left, but its process still runs after {ENDED_WAIT_S:.0f} s"])
@@ -247,8 +211,7 @@ def _end(session: Session) -> dict[str, int]:
 def _correct(session: Session) -> int:
     if session.args.exit:
         return session.emit(session.change("correct_to_exit", {"plate": session.args.old}))
-    args = {"old": session.args.old, "new": session.args.new}
-    return session.emit(session.change("correct", args))
+    return run_plain(session)
 
 
 def _remove(session: Session) -> int:
@@ -256,13 +219,7 @@ def _remove(session: Session) -> int:
         from parkingd.cli.commands.removing import remove_many
 
         return remove_many(session)
-    args: dict[str, Any] = {"plate": session.plate}
-    for flag, dot in (("dot", session.args.dot), ("exit", session.args.exit)):
-        if dot is not None:
-            args[flag] = parse_dot(dot)
-    if session.args.reason:
-        args["reason"] = session.args.reason
-    return session.emit(session.change("remove", args))
+    return run_plain(session)
 
 
 def _list(session: Session) -> int:
@@ -428,32 +385,8 @@ def parse_condition(text: str) -> list[str | int | bool]:
     )
 
 
-def parse_dot(text: str) -> list[int]:
-    """Parse ``REPLICA:SEQ`` or its JSON form into ``[replica, seq]``. Raises UsageError."""
-    found = _DOT.fullmatch(text.strip())
-    if found is None:
-        raise UsageError(
-            f"{text!r} is not a dot", "16 hexadecimal digits, a colon and a number; see vehicles"
-        )
-    return [int(found["replica"], 16), int(found["seq"])]
-
-
-def parse_fence(text: str) -> list[int | str]:
-    """Parse ``EPOCH:SCORE:OWNER``, or the JSON ``fence`` of a decision, into ``[epoch, score,
-    owner]``. Raises UsageError.
-    """
-    found = _FENCE.fullmatch(text.strip())
-    if found is None:
-        raise UsageError(
-            f"{text!r} is not a fence", "as `enter --json` shows it: [epoch, score, owner]"
-        )
-    return [int(found["epoch"]), int(found["score"], 16), found["owner"]]
-
-
 _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {
-    "track": _track,
     "enter": _enter,
-    "back-out": _back_out,
     "exit": _exit,
     "vehicles": _vehicles,
     "where": _where,
@@ -462,7 +395,8 @@ _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {
     "devices": _devices,
     "notify": _notify,
     "cameras": _cameras,
-    **{name: partial(_access, name) for name in ("token", "user", "access")},
+    "token": _access,
+    "user": _access,
     "invite": _invite,
     "join": _join,
     "isolate": _isolate,

@@ -3,7 +3,7 @@
 import getpass
 import sys
 
-from parkingd.cli.grammar.notify_arguments import OPTIONS
+from parkingd.cli.commands.generic import given_arguments
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.client.control.client import Trouble
 from parkingd.core.lot.recipients import URL_LENGTH_MAX
@@ -21,7 +21,7 @@ def notify(session: Session) -> int:
     args = {"name": given.recipient}
     if given.action == "add":
         url = _read_url() if given.url in (None, "-") else given.url
-        args |= {"url": url} | {it: vars(given)[it] for it in OPTIONS if vars(given)[it]}
+        args |= {"url": url} | given_arguments(session)
     answer = session.call(f"notify_{given.action}", args)
     if isinstance(answer, Trouble) or session.output != "table":
         return session.emit(answer)

@@ -1,4 +1,4 @@
-"""The arguments of the commands that record, find and correct a car."""
+"""What the commands that record, find and correct a car add to the arguments of their verbs."""
 
 import argparse
 import re
@@ -6,21 +6,11 @@ import shlex
 from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.cli.grammar.shared_arguments import (
-    add_reason,
-    add_region,
-)
+from parkingd.cli.grammar.shared_arguments import add_region
 from parkingd.core.plates.normalization import NO_READING
 from parkingd.errors import UsageError
 
-PLATE: Final = "the licence plate: 1 to 16 letters or digits"
 _GATE_NUMBER: Final = re.compile(r"[0-9]{1,18}")
-
-
-def add_plate(parser: argparse.ArgumentParser) -> None:
-    """A plate and its region."""
-    parser.add_argument("plate", metavar="PLATE", help=PLATE)
-    add_region(parser)
 
 
 def add_where(parser: argparse.ArgumentParser) -> None:
@@ -34,27 +24,8 @@ def add_where(parser: argparse.ArgumentParser) -> None:
     add_region(parser)
 
 
-def add_let_in(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `let-in`."""
-    parser.add_argument("plate", metavar="PLATE", help=PLATE)
-    add_region(parser)
-    parser.add_argument("gate", metavar="GATE", type=int, help="the gate number, from 1")
-    add_reason(parser)
-
-
-def add_search(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `search`."""
-    parser.add_argument(
-        "text", metavar="TEXT", help="a part of a plate, a holder or a note; or a permit"
-    )
-    parser.add_argument("--limit", metavar="N", type=int, help="show at most N plates; default: 8")
-
-
-def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
-    """A plate and a gate, which may also be given by a flag."""
-    parser.add_argument("plate", metavar="PLATE", nargs="?", help=PLATE)
-    add_region(parser)
-    parser.add_argument("gate", metavar="GATE", type=int, nargs="?", help="the gate number, from 1")
+def add_lane_flags(parser: argparse.ArgumentParser) -> None:
+    """The flags that take the place of PLATE and GATE."""
     parser.add_argument(
         "--gate", metavar="N", type=int, dest="gate_flag", help="the gate number; default: GATE"
     )
@@ -62,34 +33,6 @@ def add_plate_and_gate(parser: argparse.ArgumentParser) -> None:
         "--no-plate",
         action="store_true",
         help="the car has no readable plate; omit PLATE",
-    )
-
-
-def _add_passage(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument(
-        "--passage",
-        metavar="ID",
-        help="the camera's id of this car at this gate; a later message with the same id corrects"
-        " the plate or the direction; default: none",
-    )
-    parser.add_argument(
-        "--revision",
-        metavar="N",
-        type=int,
-        help="a counter or timestamp that grows with each message of the passage; an older message"
-        " changes nothing; default: the order of arrival",
-    )
-
-
-def add_reading(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `track`, `exit` and `back-out`."""
-    add_plate_and_gate(parser)
-    _add_passage(parser)
-    parser.add_argument(
-        "--time",
-        metavar="TIME",
-        help="the time of the event, if it is recorded late: 15m (ago), 2h, 2026-08-01T12:30+02:00,"
-        " or without the offset if this machine has the car park's time; default: now",
     )
 
 
@@ -116,24 +59,8 @@ def check_gate_once(command: str, given: argparse.Namespace) -> None:
         raise UsageError(f"invalid gate {given.gate}", "gates are numbered from 1")
 
 
-def add_enter(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `enter`."""
-    add_plate_and_gate(parser)
-    _add_passage(parser)
-    parser.add_argument(
-        "--seen",
-        metavar="FENCE",
-        help="the highest fencing token that the barrier has seen; give it when the barrier has"
-        " rejected the fence of the last decision; default: none",
-    )
-
-
 def add_correct(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `correct`."""
-    parser.add_argument("old", metavar="OLD", help="the misread plate")
-    parser.add_argument(
-        "new", metavar="NEW", nargs="?", help="the correct plate; refused if it is already inside"
-    )
+    """The flag with which `correct` sends `correct_to_exit`."""
     parser.add_argument(
         "--exit",
         action="store_true",
@@ -148,9 +75,7 @@ def check_correct(_: str, given: argparse.Namespace) -> None:
 
 
 def add_remove(parser: argparse.ArgumentParser) -> None:
-    """The arguments of `remove`."""
-    parser.add_argument("plate", metavar="PLATE", nargs="?", help=PLATE)
-    add_region(parser)
+    """The flags with which `remove` removes many cars."""
     parser.add_argument(
         "--all",
         action="store_true",
@@ -162,19 +87,6 @@ def add_remove(parser: argparse.ArgumentParser) -> None:
         help="remove cars that entered before this time: 3d (ago), 12h, yesterday or 2026-08-01;"
         " default: only PLATE",
     )
-    parser.add_argument(
-        "--dot",
-        metavar="DOT",
-        help="remove only this stay, given as REPLICA:SEQ (see conflicts); default: every stay of"
-        " the plate that this node knows",
-    )
-    parser.add_argument(
-        "--exit",
-        metavar="DOT",
-        help="the car left with this unmatched exit, given as REPLICA:SEQ (see unmatched); this"
-        " also settles that exit; default: none",
-    )
-    add_reason(parser)
 
 
 def check_remove(_: str, given: argparse.Namespace) -> None:

@@ -1,5 +1,8 @@
 """The command table of parkingd-ctl: the arguments and the help of each command.
 
+A command that sends one verb is `derived` from the verb's row, and adds its examples and its
+exceptions. One that chooses among several verbs, or has none, is a `CommandHelp` written by hand.
+
 Only the parser of the given command is built, with the global flags added. Building all parsers
 would take longer than the daemon takes to respond.
 
@@ -35,6 +38,8 @@ from parkingd.cli.grammar.shared_arguments import (
     argument,
     check_nothing,
 )
+from parkingd.cli.grammar.verb_arguments import add_rows, rows_of, summary_of, usage_of
+from parkingd.cli.grammar.verb_rows import VERB_ROWS, Row
 from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, Table
 
 RETRY_NOTES: Final = """\
@@ -46,6 +51,9 @@ returns the first response. Only a denied car gets a new decision.
 """Part of the help of each command that takes a request id."""
 
 
+type Check = Callable[[str, argparse.Namespace], None]
+
+
 class CommandHelp(NamedTuple):
     """One command as its users see it."""
 
@@ -53,48 +61,78 @@ class CommandHelp(NamedTuple):
     summary: str
     examples: tuple[str, ...]
     add_arguments: AddArguments = add_nothing
-    check: Callable[[str, argparse.Namespace], None] = check_nothing
+    check: Check = check_nothing
     """Validates the combinations of arguments that the parser cannot. Raises UsageError."""
     changes: bool = False
     """The command takes a request id, which makes retries idempotent."""
-    verb: str = ""
-    """The verb that the command sends before it prints the response. Empty if the command has its
-    own function in `ctl_commands`.
-    """
-    sends: tuple[str, ...] = ()
-    """The command-line arguments that are sent with ``verb``, under the same names."""
     table: Table = ()
+    verb: str = ""
+    """The verb that a derived command sends."""
+    rows: tuple[Row, ...] = ()
+    """The arguments of ``verb`` that the command has."""
+    optional: tuple[str, ...] = ()
+    """Those of its positionals that may be left out."""
+
+
+def derived(
+    verb: str,
+    *examples: str,
+    omits: tuple[str, ...] = (),
+    optional: tuple[str, ...] = (),
+    adds: AddArguments = add_nothing,
+    check: Check = check_nothing,
+    usage: str = "",
+    summary: str = "",
+) -> CommandHelp:
+    """The command that sends this verb. The keywords are its exceptions: the arguments of the verb
+    that it ``omits``, those that it ``adds``, and the ``usage`` and ``summary`` that then fit."""
+    rows = rows_of(verb, omits)
+    _, takes_key, _ = VERB_ROWS[verb]
+    return CommandHelp(
+        usage or usage_of(rows),
+        summary or summary_of(verb),
+        examples,
+        adds,
+        check,
+        takes_key,
+        verb=verb,
+        rows=rows,
+        optional=optional,
+    )
+
+
+def _at_lane(verb: str, *examples: str, summary: str = "") -> CommandHelp:
+    """A command that a camera's script runs. Flags can take the place of PLATE and GATE."""
+    return derived(
+        verb,
+        *examples,
+        optional=("plate", "gate"),
+        adds=car_arguments.add_lane_flags,
+        check=car_arguments.check_gate_once,
+        summary=summary,
+    )
 
 
 _ID: Final = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 """The request id in the examples."""
 
 _TRIAL: Final = {
-    "track": CommandHelp(
-        "PLATE GATE",
-        "Record that a car entered, with no admission check.",
-        (
-            "track ABC123 1",
-            "track 'KA 12 AB 3456' 2",
-            "track ABC123 1 --json",
-            "track ABC123 1 --time 2h",
-            "track --no-plate 1",
-            f"track ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
+    "track": _at_lane(
+        "track",
+        "track ABC123 1",
+        "track 'KA 12 AB 3456' 2",
+        "track ABC123 1 --json",
+        "track ABC123 1 --time 2h",
+        "track --no-plate 1",
+        f"track ABC123 1 --request-id {_ID}",
     ),
-    "vehicles": CommandHelp(
-        "",
-        "List the cars inside, and those probably gone.",
-        (
-            "vehicles",
-            "vehicles --older-than 3d",
-            "vehicles -o tsv",
-            "vehicles --json --name gary",
-        ),
-        argument(
+    "vehicles": derived(
+        "vehicles",
+        "vehicles",
+        "vehicles --older-than 3d",
+        "vehicles -o tsv",
+        "vehicles --json --name gary",
+        adds=argument(
             "--older-than",
             metavar="TIME",
             help="list only the cars that entered before this time, oldest first: 3d (ago), 12h,"
@@ -108,28 +146,21 @@ _TRIAL: Final = {
         terminal_arguments.add_top,
         terminal_arguments.check_top,
     ),
-    "members": CommandHelp(
-        "[forget NAME]",
-        "List the nodes of the car park, or forget a dead one.",
-        ("members", "members --json", "members forget joe"),
-        lot_arguments.add_members,
-        lot_arguments.check_members,
+    "members": derived(
+        "members",
+        "members",
+        "members --json",
+        "members forget joe",
+        adds=lot_arguments.add_members,
+        check=lot_arguments.check_members,
+        usage="[forget NAME]",
+        summary="List the nodes of the car park, or forget a dead one.",
     ),
-    "gates": CommandHelp(
-        "",
-        "List the gates and which node serves each.",
-        ("gates", "gates --json", "gates -o tsv"),
-        verb="gates",
-    ),
-    "replicas": CommandHelp(
-        "",
-        "Show the version vectors, and what each node lacks.",
-        ("replicas", "replicas --name larry --json"),
-        verb="replicas",
-    ),
+    "gates": derived("gates", "gates", "gates --json", "gates -o tsv"),
+    "replicas": derived("replicas", "replicas", "replicas --name larry --json"),
     "isolate": CommandHelp(
         "TIME|off",
-        "Cut this node off from its peers, to try a partition.",
+        summary_of("isolate"),
         ("isolate 30s --name gary", "isolate off --name gary"),
         argument(
             "time",
@@ -148,12 +179,7 @@ _TRIAL: Final = {
 }
 
 _EVERYDAY: Final = {
-    "status": CommandHelp(
-        "",
-        "Show the health of this node and the car park.",
-        ("status", "status --json"),
-        verb="status",
-    ),
+    "status": derived("status", "status", "status --json"),
     "doctor": CommandHelp(
         "",
         "Find faults and their remedies; exit status 1 if any.",
@@ -165,22 +191,19 @@ _EVERYDAY: Final = {
             " default: no file",
         ),
     ),
-    "lot": CommandHelp(
-        "", "Show how many spaces are taken and free.", ("lot", "lot --json"), verb="lot"
+    "lot": derived("lot", "lot", "lot --json"),
+    "where": derived(
+        "where",
+        "where ABC123",
+        "where ABC123 --json",
+        "where 'KA*314'",
+        omits=("plate",),
+        summary=summary_of("where", "exit status 5 if not"),
+        adds=car_arguments.add_where,
+        usage="PLATE",
     ),
-    "where": CommandHelp(
-        "PLATE",
-        "Show one car; exit status 5 when it is not inside.",
-        ("where ABC123", "where ABC123 --json", "where 'KA*314'"),
-        car_arguments.add_where,
-    ),
-    "search": CommandHelp(
-        "TEXT",
-        "Find cars by plate, holder, note or permit.",
-        ("search 'LM 48'", "search 'Example Ltd'", "search 314 --limit 20 --json"),
-        car_arguments.add_search,
-        verb="search",
-        sends=("text", "limit"),
+    "search": derived(
+        "search", "search 'LM 48'", "search 'Example Ltd'", "search 314 --limit 20 --json"
     ),
     "log": CommandHelp(
         "",
@@ -206,14 +229,8 @@ _EVERYDAY: Final = {
         ),
         add_report_flags,
     ),
-    "let-in": CommandHelp(
-        "PLATE GATE",
-        "Record a car despite the rules, and open the barrier.",
-        ("let-in ABC123 1 --reason 'ticket seen'",),
-        car_arguments.add_let_in,
-        changes=True,
-        verb="let_in",
-        sends=("plate", "gate", "reason"),
+    "let-in": derived(
+        "let_in", "let-in ABC123 1 --reason 'ticket seen'", omits=("waiting", "denied_ms")
     ),
     "gate": CommandHelp(
         f"{'|'.join(lot_arguments.MODES)} N",
@@ -260,73 +277,47 @@ _EVERYDAY: Final = {
 }
 
 _CARS: Final = {
-    "enter": CommandHelp(
-        "PLATE GATE",
-        "Request entry for a car; exit status 1 if denied.",
-        (
-            "enter ABC123 1",
-            "enter ABC123 1 --json",
-            "enter --no-plate 1",
-            f"enter ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_enter,
-        car_arguments.check_gate_once,
-        changes=True,
+    "enter": _at_lane(
+        "enter",
+        "enter ABC123 1",
+        "enter ABC123 1 --json",
+        "enter --no-plate 1",
+        f"enter ABC123 1 --request-id {_ID}",
+        summary=summary_of("enter", "exit status 1 if denied"),
     ),
-    "exit": CommandHelp(
-        "PLATE GATE",
-        "Record that a car left, even an unknown one.",
-        (
-            "exit ABC123 1",
-            "exit ABC123 2 --json",
-            "exit --no-plate 2",
-            f"exit ABC123 1 --request-id {_ID}",
-        ),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
+    "exit": _at_lane(
+        "exit",
+        "exit ABC123 1",
+        "exit ABC123 2 --json",
+        "exit --no-plate 2",
+        f"exit ABC123 1 --request-id {_ID}",
     ),
-    "back-out": CommandHelp(
-        "PLATE GATE",
-        "Withdraw the entry or exit of a car that turned back.",
-        ("back-out ABC123 1", "back-out --no-plate 1 --passage 4711"),
-        car_arguments.add_reading,
-        car_arguments.check_gate_once,
-        changes=True,
+    "back-out": _at_lane("back_out", "back-out ABC123 1", "back-out --no-plate 1 --passage 4711"),
+    "correct": derived(
+        "correct",
+        "correct ABC123 ABC128",
+        "correct ABC123 --exit",
+        optional=("new",),
+        adds=car_arguments.add_correct,
+        check=car_arguments.check_correct,
+        usage="OLD NEW|--exit",
+        summary="Correct a misread plate, or make an entry an exit.",
     ),
-    "correct": CommandHelp(
-        "OLD NEW|--exit",
-        "Correct a misread plate, or make an entry an exit.",
-        ("correct ABC123 ABC128", "correct ABC123 --exit"),
-        car_arguments.add_correct,
-        car_arguments.check_correct,
-        changes=True,
+    "remove": derived(
+        "remove",
+        "remove ABC123",
+        "remove ABC123 --dot 00000000000000ab:17",
+        "remove ABC123 --exit 00000000000000ab:42",
+        "remove --older-than 3d --reason 'counted by hand'",
+        "remove --all --reason 'the barrier stood open'",
+        optional=("plate",),
+        adds=car_arguments.add_remove,
+        check=car_arguments.check_remove,
+        usage="PLATE|--all",
+        summary="Remove cars that have left without a recorded exit.",
     ),
-    "remove": CommandHelp(
-        "PLATE|--all",
-        "Remove cars that have left without a recorded exit.",
-        (
-            "remove ABC123",
-            "remove ABC123 --dot 00000000000000ab:17",
-            "remove ABC123 --exit 00000000000000ab:42",
-            "remove --older-than 3d --reason 'counted by hand'",
-            "remove --all --reason 'the barrier stood open'",
-        ),
-        car_arguments.add_remove,
-        car_arguments.check_remove,
-        changes=True,
-    ),
-    "conflicts": CommandHelp(
-        "",
-        "List plates that are inside more than once.",
-        ("conflicts", "conflicts --json"),
-    ),
-    "unmatched": CommandHelp(
-        "",
-        "List exits that matched no car, and similar plates.",
-        ("unmatched", "unmatched --json"),
-        verb="unmatched",
-    ),
+    "conflicts": derived("conflicts", "conflicts", "conflicts --json"),
+    "unmatched": derived("unmatched", "unmatched", "unmatched --json", omits=("dot",)),
     "import": CommandHelp(
         "FILE",
         "Record entries and exits from CSV, .xlsx or JSON.",
@@ -346,23 +337,11 @@ _CARS: Final = {
         ("export cars.csv", "export --format jsonl"),
         file_arguments.add_export,
     ),
-    "forget": CommandHelp(
-        "PLATE",
-        "Erase a plate on every node and in its backups.",
-        ("forget ABC123", "forget 'KA 12 AB 3456' --json"),
-        car_arguments.add_plate,
-        verb="forget_plate",
-        sends=("plate",),
-    ),
+    "forget": derived("forget_plate", "forget ABC123", "forget 'KA 12 AB 3456' --json"),
 }
 
 _SETUP: Final = {
-    "settings": CommandHelp(
-        "",
-        "Show what was set, by whom, when and why.",
-        ("settings", "settings --json"),
-        verb="settings",
-    ),
+    "settings": derived("settings", "settings", "settings --json"),
     "set": CommandHelp(
         "WHAT VALUE [NAME]",
         "Change the settings of the car park.",
@@ -385,9 +364,7 @@ _SETUP: Final = {
         changes=True,
         table=lot_arguments.SETTING_TABLE,
     ),
-    "office": CommandHelp(
-        "", "Show each gate with its last car.", ("office", "office --json"), verb="office"
-    ),
+    "office": derived("office", "office", "office --json"),
     "devices": CommandHelp(
         "[apply FILE | export | test GATE]",
         "Show, set or test cameras, barriers and signs.",
@@ -408,26 +385,24 @@ _SETUP: Final = {
         device_arguments.add_cameras,
         device_arguments.check_cameras,
     ),
-    "notify": CommandHelp(
-        "[add|remove|test ...]",
-        "Show, set or test the recipients of notifications.",
-        (
-            "notify",
-            "notify add mail mailtos://USER:PASSWORD@example.com",
-            "notify add phone ntfys://TOPIC --blocked --marked guest",
-            "notify add monitor https://example.com/ping/ID --heartbeat",
-            "notify test",
-            "notify remove mail",
-        ),
-        notify_arguments.add_notify,
-        notify_arguments.check_notify,
+    "notify": derived(
+        "notify_add",
+        "notify",
+        "notify add mail mailtos://USER:PASSWORD@example.com",
+        "notify add phone ntfys://TOPIC --blocked --marked guest",
+        "notify add monitor https://example.com/ping/ID --heartbeat",
+        "notify test",
+        "notify remove mail",
+        omits=("name", "url"),
+        adds=notify_arguments.add_notify,
+        check=notify_arguments.check_notify,
+        usage="[add|remove|test ...]",
+        summary="Show, set or test the recipients of notifications.",
     ),
 }
 
 _ACCESS: Final = {
-    "users": CommandHelp(
-        "", "List the accounts of the office.", ("users", "users --json"), verb="users"
-    ),
+    "users": derived("users", "users", "users --json"),
     "user": CommandHelp(
         "add|link|remove ...",
         "Add, reset or remove an account on all nodes.",
@@ -440,9 +415,7 @@ _ACCESS: Final = {
         access_arguments.add_user,
         access_arguments.check_access,
     ),
-    "tokens": CommandHelp(
-        "", "List the tokens of the HTTP API.", ("tokens", "tokens --json"), verb="tokens"
-    ),
+    "tokens": derived("tokens", "tokens", "tokens --json"),
     "token": CommandHelp(
         "add|remove|adopt ...",
         "Add or remove tokens on all nodes.",
@@ -450,12 +423,12 @@ _ACCESS: Final = {
         access_arguments.add_token,
         access_arguments.check_access,
     ),
-    "access": CommandHelp(
-        "confirm",
-        "Accept the tokens and accounts of a restored backup.",
-        ("access confirm",),
-        access_arguments.add_access,
-        access_arguments.check_access,
+    "access": derived(
+        "access_confirm",
+        "access confirm",
+        adds=access_arguments.add_access,
+        check=access_arguments.check_access,
+        usage="confirm",
     ),
 }
 
@@ -481,7 +454,7 @@ _NODES: Final = {
     ),
     "join": CommandHelp(
         "HOST[:PORT]",
-        "Connect this node to another one, and merge their car parks.",
+        summary_of("join"),
         ("join 10.0.0.2", "join gate-2.lan:7744 --timeout 20"),
         argument(
             "address",
@@ -489,25 +462,15 @@ _NODES: Final = {
             help="the address of the other node; the port defaults to 7744",
         ),
     ),
-    "leave": CommandHelp("", "Hand over the gates and stop the daemon.", ("leave --name gary",)),
+    "leave": derived("leave", "leave --name gary"),
     "backup": CommandHelp(
         "FILE",
-        "Copy this node's database while it runs.",
+        summary_of("backup"),
         ("backup gary.db", "backup - > new.db && mv new.db gary.db"),
         argument("file", metavar="FILE", help="the new file to write; - is standard output"),
     ),
-    "discover": CommandHelp(
-        "",
-        "List the peer addresses tried, with the results.",
-        ("discover", "discover -o tsv"),
-        verb="discover",
-    ),
-    "digest": CommandHelp(
-        "",
-        "Compare the state checksums of all nodes.",
-        ("digest", "digest --json"),
-        verb="digest",
-    ),
+    "discover": derived("discover", "discover", "discover -o tsv"),
+    "digest": derived("digest", "digest", "digest --json"),
     "version": CommandHelp("", "Show the versions of this command and the daemon.", ("version",)),
 }
 
@@ -526,7 +489,7 @@ _TOOLS: Final = {
     ),
     "wait": CommandHelp(
         "--for COND",
-        "Wait for conditions; exit status 4 on timeout.",
+        summary_of("wait", "exit status 4 on timeout"),
         (
             "wait --for ready",
             "wait --for members=3 --for synced --timeout 10",
@@ -599,6 +562,7 @@ def parser_of(command: str) -> FlagParser:
 
 def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
     """Add all arguments and flags that this command accepts."""
+    add_rows(parser, described.rows, described.optional)
     described.add_arguments(parser)
     if described.changes:
         parser.add_argument(

@@ -3,7 +3,7 @@
 import argparse
 
 from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.cli.grammar.shared_arguments import add_reason
+from parkingd.cli.grammar.verb_arguments import add_flags_of
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
 
@@ -55,14 +55,13 @@ def add_devices(parser: argparse.ArgumentParser) -> None:
         nargs="?",
         help="for apply, a TOML file or - for standard input; for test, the gate number",
     )
-    parser.add_argument("--dry-run", action="store_true", help="only say what apply would change")
     parser.add_argument(
         "--yes",
         action="store_true",
         help="let apply remove the devices that the file lacks;"
         " default: ask on a terminal, else refuse",
     )
-    add_reason(parser)
+    add_flags_of(parser, "devices_apply", "dry_run", "reason")
 
 
 def check_devices(_: str, given: argparse.Namespace) -> None:

@@ -5,9 +5,7 @@ from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.grammar.mistakes import setting_hint
-from parkingd.cli.grammar.shared_arguments import (
-    add_reason,
-)
+from parkingd.cli.grammar.verb_arguments import add_flags_of
 from parkingd.cli.text.flag_parser import Table, did_you_mean
 from parkingd.client.operations.conventions import THRESHOLDS
 from parkingd.core.lot import registers
@@ -95,7 +93,7 @@ def add_set(parser: argparse.ArgumentParser) -> None:
         type=_number_or_word,
         help="change the setting only if it is OLD, else exit with status 6; default: always",
     )
-    add_reason(parser)
+    add_flags_of(parser, "set_spaces", "reason")
 
 
 def _add_weekly(parser: argparse.ArgumentParser, about_hours: str) -> None:
@@ -251,7 +249,7 @@ def add_gate(parser: argparse.ArgumentParser) -> None:
         help="change the mode only if it is OLD (open, closed or auto), else exit with status 6;"
         " default: always",
     )
-    add_reason(parser)
+    add_flags_of(parser, "set_mode", "reason")
 
 
 def check_gate(_: str, given: argparse.Namespace) -> None:

@@ -33,12 +33,3 @@ def add_region(parser: argparse.ArgumentParser) -> None:
         help="the plate's country or state, such as D or CA, to distinguish equal plates;"
         " default: any",
     )
-
-
-def add_reason(parser: argparse.ArgumentParser) -> None:
-    """The reason of a change, for the journal."""
-    parser.add_argument(
-        "--reason",
-        metavar="TEXT",
-        help="the reason for the change, for the journal; default: none",
-    )

@@ -132,7 +132,7 @@ class Session:
 
     def __init__(self, command: str, args: Namespace, environ: Mapping[str, str]) -> None:
         """Raises UsageError for an invalid timeout or output format."""
-        self._command = command
+        self.command = command
         self.args = args
         self.out: TextIO = sys.stdout
         self.err: TextIO = sys.stderr
@@ -180,7 +180,7 @@ class Session:
         self._until_s = None  # Reading a file does not count against the timeout.
 
     def _find_socket(self) -> Path | Trouble:
-        may_choose = not needs_name(self._command, self.args)
+        may_choose = not needs_name(self.command, self.args)
         found = find_socket(self._target(), self._environ, self.timeout_s, may_choose=may_choose)
         if isinstance(found, Trouble):
             return found
@@ -194,10 +194,10 @@ class Session:
     def _must_name(self, choice: Choice) -> bool:
         """Whether to say which node was chosen: its response may differ from that of another node,
         or a person sees it record a change."""
-        if self.wants_json or self._command == "top":  # Their output has the name.
+        if self.wants_json or self.command == "top":  # Their output has the name.
             return False
-        is_watched_change = COMMANDS[self._command].changes and self.err.isatty()
-        return bool(choice.isolated) or self._command in SHOWS_ONE_NODE or is_watched_change
+        is_watched_change = COMMANDS[self.command].changes and self.err.isatty()
+        return bool(choice.isolated) or self.command in SHOWS_ONE_NODE or is_watched_change
 
     def close(self) -> None:
         """Close the connection, if there is one; the next `connect` opens a new one."""
@@ -396,7 +396,7 @@ class Session:
             if trouble.node and reason.startswith(("unknown verb ", "unknown argument ")):
                 reason = f"this command needs a newer version on {trouble.node}: {reason}"
                 hint = "upgrade that node"
-            hint = hint or f"see {PROGRAM} {self._command} --help"
+            hint = hint or f"see {PROGRAM} {self.command} --help"
         if not hint and trouble.code in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
             hint = for_service(_DEFAULT_HINTS[trouble.code], RESTART)
         hint = hint or _DEFAULT_HINTS.get(trouble.code, "")

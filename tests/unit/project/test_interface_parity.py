@@ -19,7 +19,6 @@ COUNTERPARTS = {
     # Command or option: HTTP path[.argument], then Python method[.argument]. An entry is needed
     # only where a name differs from the command's ``verb``, or from its name if it has none.
     "import": "import_rows import_cars",
-    "back-out": "back_out back_out",
     "gate": "set_mode set_mode",
     "set": "set_spaces set",
     "list": "list known_plates",
@@ -27,7 +26,6 @@ COUNTERPARTS = {
     "log": "journal log",
     "backup": "- backup",  # Over HTTP it would let a token write files on the node's machine.
     "isolate": "- isolate",  # No token may cut a node off.
-    "notify": "notify_add notify_add",
     "token": "token_add add_token",
     "user": "user_add add_user",
     "access": "access_confirm confirm_access",
@@ -100,18 +98,27 @@ def commands_and_options() -> list[str]:
     return found
 
 
+def usual_counterparts(name: str) -> str:
+    command, _, option = name.partition(" --")
+    verb = COMMANDS[command].verb or command
+    if not option:
+        return f"{verb} {verb}"
+    argument = "request" if option == "request-id" else option.replace("-", "_")
+    counterparts = COUNTERPARTS.get(command, usual_counterparts(command))
+    return " ".join(f"{it}.{argument}" for it in counterparts.split())
+
+
+def test_the_table_has_no_needless_entry() -> None:
+    assert [name for name, it in COUNTERPARTS.items() if it == usual_counterparts(name)] == []
+
+
 def test_the_table_has_only_existing_commands_and_options() -> None:
     assert set(COUNTERPARTS) <= set(commands_and_options())
 
 
 @pytest.mark.parametrize("name", commands_and_options())
 def test_a_command_or_option_has_its_counterparts(name: str) -> None:
-    command, _, option = name.partition(" --")
-    argument = "request" if option == "request-id" else option.replace("-", "_")
-    verb_name = COMMANDS[command].verb or command
-    counterparts = COUNTERPARTS.get(command, f"{verb_name} {verb_name}")
-    usual = [f"{it}.{argument}" for it in counterparts.split()]
-    http, python = COUNTERPARTS[name].split() if name in COUNTERPARTS else usual
+    http, python = COUNTERPARTS.get(name, usual_counterparts(name)).split()
     path, _, argument = http.partition(".")
     if path != NONE:
         verb = PATHS[f"/v1/{path}"]
