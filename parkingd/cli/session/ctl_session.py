@@ -118,8 +118,9 @@ _WARNING_TEXTS: Final[Mapping[str, str]] = {
 }
 """The human-readable text of each warning; programs read the codes."""
 
-_COMMAND: Final = re.compile(rf"\b{PROGRAM} ({'|'.join(COMMANDS)})\b")
-"""Matches the start of a parkingd-ctl command that a message suggests."""
+_COMMAND: Final = rf"\b{PROGRAM} ({'|'.join(COMMANDS)})\b"
+"""Matches the start of a parkingd-ctl command that a message suggests. Most runs suggest none, so
+it is not compiled at the start."""
 
 _VERB: Final = re.compile(r"^[a-z_]+: ")
 """Matches the verb before a daemon's usage error; users know their command, so it is removed."""
@@ -254,10 +255,10 @@ class Session:
             if value
             for word in (f"--{flag.replace('_', '-')}", shlex.quote(str(value)))
         ]
-        if not chosen:
+        if not chosen or PROGRAM not in text:
             return text
         target = " ".join(chosen)
-        return _COMMAND.sub(lambda found: f"{PROGRAM} {target} {found[1]}", text)
+        return re.sub(_COMMAND, lambda found: f"{PROGRAM} {target} {found[1]}", text)
 
     @property
     def plate(self) -> str:
