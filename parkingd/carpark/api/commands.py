@@ -20,6 +20,7 @@ from parkingd.carpark.api import mode_arguments
 from parkingd.carpark.api import notify_commands as notify
 from parkingd.carpark.api.access_commands import AccessChange, AccessRead, Attributed
 from parkingd.carpark.api.arguments import Argument, Choice, Number, nonempty_text, required
+from parkingd.carpark.api.field_types import PastMonoMs, TypedGate, TypedPlate
 from parkingd.carpark.api.list_arguments import (
     CONDITIONS,
     ENTRY_ARGUMENTS,
@@ -43,6 +44,7 @@ from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
+from parkingd.protocol.api.json_forms import WallMs
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import (
     GATES_MAX,
@@ -70,7 +72,7 @@ class CameraView(NamedTuple):
     """The message has other cars, so a similar plate is no second reading."""
     is_broadcast: bool = False
     """Every node gets the message, and it has no id: see `lanes.broadcasts`."""
-    candidates: tuple[str, ...] = ()
+    candidates: tuple[TypedPlate, ...] = ()
     """Other plates that the camera considers possible: see `lanes.candidates`."""
 
 
@@ -78,17 +80,17 @@ class CameraView(NamedTuple):
 class Track:
     """Record that a car entered. The gate's owner is not consulted."""
 
-    plate: str
-    gate: int
+    plate: TypedPlate
+    gate: TypedGate
     request: bytes | None
-    time_ms: int | None = None
+    time_ms: WallMs | None = None
     """Wall milliseconds at which it entered; None: the time of the request."""
-    asked_ms: int | None = None
+    asked_ms: PastMonoMs | None = None
     """The time of the client's first attempt, in monotonic milliseconds; None: now."""
     passage: Passage | None = None
     by: str = ""
     """The name of the token or account; empty for the control socket."""
-    guess: str | None = None
+    guess: TypedPlate | None = None
     """What a camera has read with too little confidence."""
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
@@ -99,16 +101,16 @@ class Track:
 class RecordExit:
     """Record that a car left."""
 
-    plate: str
-    gate: int
+    plate: TypedPlate
+    gate: TypedGate
     request: bytes | None
-    time_ms: int | None = None
+    time_ms: WallMs | None = None
     """Wall milliseconds at which it left; None: the time of the request."""
-    asked_ms: int | None = None
+    asked_ms: PastMonoMs | None = None
     """The time of the client's first attempt, in monotonic milliseconds; None: now."""
     passage: Passage | None = None
     by: str = ""
-    guess: str | None = None
+    guess: TypedPlate | None = None
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
 
@@ -117,23 +119,23 @@ class RecordExit:
 class AskToEnter:
     """Ask the owner of the gate to admit a car."""
 
-    plate: str
-    gate: int
+    plate: TypedPlate
+    gate: TypedGate
     request: bytes | None
     seen: FencingToken | None = None
     """The greatest fencing token that the barrier has seen, if it has refused a smaller one."""
-    asked_ms: int | None = None
+    asked_ms: PastMonoMs | None = None
     """For a delegated request: since when a hung disk has blocked it, in monotonic milliseconds."""
     passage: Passage | None = None
-    guess: str | None = None
+    guess: TypedPlate | None = None
     """What a camera has read with too little confidence. It affects the decision only if it is a
     denied plate."""
     by: str = ""
-    read_ms: int | None = None
+    read_ms: PastMonoMs | None = None
     """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
-    partial: str = ""
+    partial: TypedPlate = ""
     """A camera's reading with one unknown character; ``plate`` then says "unreadable".
     `Node.submit` sets both."""
 
@@ -142,12 +144,12 @@ class AskToEnter:
 class BackOut:
     """Record that a car turned back at a gate, so that it has not entered, or has not left."""
 
-    plate: str
-    gate: int
+    plate: TypedPlate
+    gate: TypedGate
     request: bytes | None
-    time_ms: int | None = None
+    time_ms: WallMs | None = None
     """Wall milliseconds at which it turned back; None: the time of the request."""
-    asked_ms: int | None = None
+    asked_ms: PastMonoMs | None = None
     """The time of the client's first attempt, in monotonic milliseconds; None: now."""
     passage: Passage | None = None
     by: str = ""
@@ -374,11 +376,11 @@ class NameGate(Attributed):
 class PulseGate(Attributed):
     """Open the barrier of a gate once."""
 
-    gate: int
+    gate: TypedGate
     request: bytes | None
     reason: str = ""
-    waiting: str | None = None
-    denied_ms: int | None = None
+    waiting: TypedPlate | None = None
+    denied_ms: WallMs | None = None
     """``waiting`` and ``denied_ms`` name the denial that the attendant acts on: see
     `DismissDriver`."""
 
@@ -387,12 +389,12 @@ class PulseGate(Attributed):
 class DismissDriver(Attributed):
     """Record that the denied driver has left the gate."""
 
-    gate: int
+    gate: TypedGate
     request: bytes | None
     reason: str = ""
-    waiting: str | None = None
+    waiting: TypedPlate | None = None
     """The plate of the denial. The command is refused if another car has come since."""
-    denied_ms: int | None = None
+    denied_ms: WallMs | None = None
     """The time of that denial, as the journal shows it."""
 
 
@@ -454,12 +456,12 @@ class Correct(Attributed):
 class LetIn(Attributed):
     """Record that a car enters whatever the rules say, and open the barrier if there is one."""
 
-    plate: str
-    gate: int
+    plate: TypedPlate
+    gate: TypedGate
     request: bytes | None
     reason: str = ""
-    waiting: str | None = None
-    denied_ms: int | None = None
+    waiting: TypedPlate | None = None
+    denied_ms: WallMs | None = None
     """``waiting`` and ``denied_ms`` name the denial that the attendant acts on: see
     `DismissDriver`."""
 
