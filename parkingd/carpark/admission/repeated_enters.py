@@ -21,6 +21,7 @@ from parkingd.carpark.api.reading_warnings import (
     WARNING_READ_AGAIN,
 )
 from parkingd.carpark.readings.car_events import passages
+from parkingd.carpark.readings.car_events.first_responses import kept_warnings
 from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.carpark.readings.waiting_cars import (
@@ -161,7 +162,7 @@ class RepeatedEnters:
                 warnings += (WARNING_MISSED_EXIT,)
             self._waiting_cars.correct(stay, car.key, car.plate, now)
         else:
-            warnings = (placed.warning,)
+            warnings = kept_warnings(self._shared.replica.state, placed)
         if not is_unreadable(car.key) and warnings[0] == WARNING_READ_AGAIN:
             self._note(
                 car.key if WARNING_CORRECTED in warnings else stay.plate, car.command.gate, now

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from parkingd.carpark.api.outcomes import Change
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
+from parkingd.carpark.readings.car_events.idempotency import as_retry
 from parkingd.protocol.wire.messages import Approach
 
 SPREAD_MS: Final = 3_000
@@ -13,7 +13,7 @@ delay below 2.5 s."""
 
 REMEMBERED_MAX: Final = 1_024
 
-LEFT_TO_MEMBER: Final = Change((), (), (WARNING_REPEATED,), "another node has taken the message")
+LEFT_TO_MEMBER: Final = Change((), (), as_retry(), "another node has taken the message")
 
 
 @dataclass(slots=True)

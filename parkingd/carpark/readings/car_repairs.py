@@ -1,5 +1,7 @@
 """The commands by which an operator repairs the list of cars inside: corrections and removals."""
 
+from dataclasses import replace
+
 from parkingd.carpark.api.commands import (
     Correct,
     CorrectToExit,
@@ -19,10 +21,10 @@ from parkingd.carpark.readings.car_events.entries import (
 )
 from parkingd.carpark.readings.car_events.exit_answers import (
     MATCHED_WORDS,
-    replayed_exit,
     stay_seconds,
 )
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.first_responses import first_exit
+from parkingd.carpark.readings.car_events.idempotency import as_retry, repeated
 from parkingd.carpark.readings.car_events.legs import mint_correction
 from parkingd.carpark.readings.car_events.plate_keys import key_of
 from parkingd.carpark.readings.imports import NOT_A_PLATE
@@ -85,7 +87,7 @@ class CarRepairs:
             return effect
         if effect is not None:
             what = f"{old} is now {new}"
-            return Change((), (effect_dot(effect),), (WARNING_REPEATED,), what)
+            return Change((), (effect_dot(effect),), as_retry(), what)
         if old == new:
             return Failure(ErrorCode.USAGE, f"{old} and {new} are the same plate")
         stays = self._shared.replica.state.stays
@@ -114,7 +116,9 @@ class CarRepairs:
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
-            return replayed_exit(effect, plate, 0)
+            assert command.request is not None
+            left = first_exit(self._shared.replica.state, command.request, plate, 0)
+            return replace(left, warnings=as_retry(left.warnings))
         stays = self._shared.replica.state.stays
         inside = stays.visible(plate)
         if not inside:
@@ -144,7 +148,7 @@ class CarRepairs:
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
-            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed")
+            return Change((), (), as_retry(), f"{plate} was removed")
         if command.exit is not None:
             return self._settle(plate, command.exit, command.reason, now)
         stays = self._shared.replica.state.stays
@@ -181,7 +185,7 @@ class CarRepairs:
             if settled_as != plate:
                 reason = f"that exit is already settled: its car was recorded as {settled_as}"
                 return Failure(ErrorCode.EXIT_SETTLED, reason)
-            return Change((), (), (WARNING_REPEATED,), f"{plate} was removed: it left as {left_as}")
+            return Change((), (), as_retry(), f"{plate} was removed: it left as {left_as}")
         if late_matches(stays, [exit_effect]):
             reason = f"that exit is already settled: the entry of {left_as} has arrived since"
             return Failure(ErrorCode.EXIT_SETTLED, reason)

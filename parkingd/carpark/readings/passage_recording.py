@@ -15,7 +15,12 @@ from parkingd.carpark.api.reading_warnings import (
 )
 from parkingd.carpark.readings.car_events import legs, passages
 from parkingd.carpark.readings.car_events.exit_answers import exit_of_tombstone
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.first_responses import kept_warnings
+from parkingd.carpark.readings.car_events.idempotency import (
+    WARNING_REPEATED,
+    as_retry,
+    repeated_reading,
+)
 from parkingd.carpark.readings.car_events.near_matches import (
     completed_key,
     counted_key,
@@ -43,7 +48,7 @@ from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
 
-_NOT_NEW: Final = frozenset({WARNING_READ_AGAIN, WARNING_REPEATED, WARNING_SUPERSEDED})
+_NOT_NEW: Final = frozenset({WARNING_READ_AGAIN, WARNING_SUPERSEDED})
 
 
 class PassageRecording:
@@ -66,6 +71,7 @@ class PassageRecording:
             return outcome
         warnings, text, key = outcome.warnings, command.plate, outcome.plate
         is_new = WARNING_CORRECTED in warnings or _NOT_NEW.isdisjoint(warnings)
+        is_new = is_new and WARNING_REPEATED not in warnings
         if isinstance(outcome, Exit) and (reading := self._partner_read(text, key)):
             warnings += (same_holder(reading, key),)
         else:
@@ -148,7 +154,7 @@ class PassageRecording:
 
     def _unchanged(self, command: Track | RecordExit, placed: Placed) -> Outcome:
         """The response that describes the passage as it is."""
-        leg, warnings = placed.leg, (placed.warning,)
+        leg, warnings = placed.leg, kept_warnings(self._shared.replica.state, placed)
         assert leg is not None
         record, dot = leg.record, leg.dot
         if isinstance(command, Track):
@@ -164,19 +170,21 @@ class PassageRecording:
         shared = self._shared
         placed = self._place(command, now)
         plate = self._key(command)
-        retried = repeated(shared.replica.state, command.request, VERB_REREAD, plate or UNREADABLE)
+        retried = repeated_reading(
+            shared.replica.state, command.request, VERB_REREAD, plate or UNREADABLE
+        )
         if isinstance(placed, Failure):
             return placed
         if placed is None and retried is not None:
-            return retried if isinstance(retried, Failure) else _kept(WARNING_REPEATED)
+            return retried if isinstance(retried, Failure) else _kept(as_retry())
         if placed is not None and placed.step is Step.KEEP:
             passages.note_message(shared, placed, now)
-            return _kept(placed.warning)
+            return _kept(as_retry() if placed.is_retry else (placed.warning,))
         if placed is not None and placed.leg is not None:
             record = placed.leg.record
         else:
             record = self._recent_record(command, plate, now)
-        outcome = _kept(WARNING_NOTHING_RECORDED)
+        outcome = _kept((WARNING_NOTHING_RECORDED,))
         if record is not None:
             dot = self._waiting_cars.withdraw(record, now)
             verb = "entered" if isinstance(record, Stay) else "left"
@@ -208,5 +216,5 @@ class PassageRecording:
         return None
 
 
-def _kept(warning: str) -> Change:
-    return Change((), (), (warning,), "nothing was withdrawn")
+def _kept(warnings: tuple[str, ...]) -> Change:
+    return Change((), (), warnings, "nothing was withdrawn")

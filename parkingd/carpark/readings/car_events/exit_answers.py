@@ -1,16 +1,13 @@
 """The responses that describe an exit which is already recorded."""
 
 from parkingd.carpark.api.outcomes import Exit
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
 from parkingd.core.events.kinds import (
     MATCHED_CONFLICT,
     MATCHED_EXACT,
     MATCHED_NONE,
 )
 from parkingd.core.events.records import (
-    RequestEffect,
     Tombstone,
-    effect_dot,
 )
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
@@ -25,13 +22,6 @@ def exit_of_tombstone(tombstone: Tombstone, dot: Dot, warnings: tuple[str, ...])
     stay_s = stay_seconds(hybrid.physical_ms(tombstone.time), tombstone.since)
     words = MATCHED_WORDS[tombstone.matched]
     return Exit(tombstone.plate, tombstone.gate, words, stay_s, dot, warnings)
-
-
-def replayed_exit(effect: RequestEffect, plate: str, gate: int) -> Exit:
-    """The response to a retried exit."""
-    stay_s = stay_seconds(hybrid.physical_ms(effect.time), effect.since)
-    words = MATCHED_WORDS[effect.matched]
-    return Exit(plate, effect.gate or gate, words, stay_s, effect_dot(effect), (WARNING_REPEATED,))
 
 
 def stay_seconds(end_ms: int, since_ms: int | None) -> float | None:

@@ -3,7 +3,7 @@
 from typing import Final
 
 from parkingd.core.events.erased import erased_key
-from parkingd.core.events.records import VERB_REREAD, RequestEffect
+from parkingd.core.events.records import VERB_ENTER, VERB_REREAD, VERB_TRACK, RequestEffect
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState
@@ -11,6 +11,11 @@ from parkingd.protocol.api.outcome import ErrorCode, Failure
 
 WARNING_REPEATED: Final = "repeated"
 """The request is a duplicate, so nothing new was recorded."""
+
+
+def as_retry(first: tuple[str, ...] = ()) -> tuple[str, ...]:
+    """The warnings of a retry whose first response had these."""
+    return (WARNING_REPEATED, *first)
 
 
 def repeated(
@@ -39,14 +44,23 @@ def repeated_reading(
     plate of the first reading. ``earlier`` is that plate, if the gate still knows it.
     """
     effect = None if request is None else state.stays.request_effect(request)
-    if effect is not None and effect.verb == VERB_REREAD:
-        first = effect.plate
-        if is_unreadable(plate) or folded(first) == folded(plate):
-            return effect
-        is_like = is_unreadable(first) or may_be_misreadings(first, plate)
-        if first == earlier or (is_like and state.metadata.devices.has_cameras):
-            return effect
-    return None if effect is None else repeated(state, request, verb, plate)
+    if effect is None:
+        return None
+    if effect.verb == VERB_REREAD and (
+        effect.plate == earlier or may_be_second_reading(state, effect.plate, plate)
+    ):
+        return effect
+    if verb == VERB_TRACK and effect.verb == VERB_ENTER:
+        verb = VERB_ENTER  # After an outage, a program tracks the cars whose `enter` got no answer.
+    return repeated(state, request, verb, plate)
+
+
+def may_be_second_reading(state: LotState, first: str, plate: str) -> bool:
+    """Whether a gate may have taken this plate for the car that it had recorded as ``first``."""
+    if is_unreadable(plate) or folded(first) == folded(plate):
+        return True
+    is_like = is_unreadable(first) or may_be_misreadings(first, plate)
+    return is_like and state.metadata.devices.has_cameras
 
 
 def _reused() -> Failure:

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Final
 
 from parkingd.carpark.api import other_plates
+from parkingd.carpark.readings.car_events.idempotency import may_be_second_reading
 from parkingd.carpark.readings.car_events.plate_keys import key_of, readable_key
 from parkingd.core.cars.list_matches import matches_of, similar_blocked
 from parkingd.core.events.records import NO_EXTRA, VERB_REREAD
@@ -25,7 +26,7 @@ from parkingd.core.plates.normalization import (
     partial_key,
     without_region,
 )
-from parkingd.core.plates.similarity import folded, plate_distance
+from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
@@ -43,7 +44,8 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     stays = state.stays
     is_listed = state.plate_list.has_car(key)
     effect = None if request is None else stays.request_effect(request)
-    if effect is not None:  # A retry keeps its plate although the setting or the list has changed.
+    # A retry keeps its plate although the setting or the list has changed.
+    if effect is not None and not _was_second_reading(state, request, key):
         first = effect.plate
         is_match = not is_listed and first in state.plate_list.similar_plates(key)
         if first == key or is_match or _was_counted_as(state, request, key, first):
@@ -95,13 +97,13 @@ def _was_counted_as(state: LotState, request: bytes | None, reading: str, key: s
     return any(it is not None and may_be_same_car(it, reading) for it in misread)
 
 
-def _is_look_alike_reread(state: LotState, request: bytes | None, reading: str) -> bool:
-    """Whether this request was recorded as a second reading of a plate that differs only in
-    look-alike characters. Such a match does not depend on the list of known plates."""
+def _was_second_reading(state: LotState, request: bytes | None, reading: str) -> bool:
+    """Whether this request was recorded as a second reading of a similar plate. Such a match does
+    not depend on the list of known plates."""
     effect = None if request is None else state.stays.request_effect(request)
     if effect is None or effect.verb != VERB_REREAD:
         return False
-    return folded(reading) == folded(effect.plate)
+    return may_be_second_reading(state, effect.plate, reading)
 
 
 def may_be_named(state: LotState, key: str) -> bool:
@@ -121,7 +123,7 @@ def near_match_warnings(
         return ()
     is_counted = state.plate_list.has_car(key) or (
         _was_counted_as(state, request, reading, key)
-        and not _is_look_alike_reread(state, request, reading)
+        and not _was_second_reading(state, request, reading)
     )
     return (other_plates.counted_as(reading, key),) if is_counted else ()
 

@@ -22,19 +22,20 @@ from parkingd.carpark.api.reading_warnings import (
     WARNING_READ_AGAIN,
     WARNING_SUPERSEDED,
 )
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED, repeated
+from parkingd.carpark.readings.car_events.idempotency import repeated_reading
 from parkingd.carpark.readings.car_events.legs import (
     Leg,
     derived_id,
     ending_id,
     id_of,
+    latest_record,
     leg_of,
     next_leg_id,
     withdrawal_id,
 )
 from parkingd.carpark.readings.car_events.stand_ins import are_partners
 from parkingd.core.cars.stays import Stays
-from parkingd.core.events.records import VERB_REREAD, effect_dot
+from parkingd.core.events.records import VERB_REREAD, RequestEffect, effect_dot
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.time.hybrid import physical_ms
@@ -91,7 +92,9 @@ class Placed(NamedTuple):
     leg: Leg | None = None
     """The last leg. With `Step.RECORD`: the withdrawn leg that the new one replaces, if any."""
     warning: str = WARNING_READ_AGAIN
-    """With `Step.KEEP`: why nothing changes."""
+    """With `Step.KEEP`: why nothing changes. Empty for a retry of the message that began a leg."""
+    is_retry: bool = False
+    """The id of the message is known, and ``warning`` is that of its first response."""
 
 
 def place(shared: NodeContext, message: Message) -> Placed | Failure:
@@ -99,7 +102,7 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
     state = shared.replica.state
     stays, passage = state.stays, message.passage
     ids, next_id = _chain(passage.id, next_leg_id, lambda it: _is_begun(stays, it))
-    retried = repeated(state, _own_id(message), VERB_REREAD, message.plate or UNREADABLE)
+    retried = repeated_reading(state, _own_id(message), VERB_REREAD, message.plate or UNREADABLE)
     if isinstance(retried, Failure):
         return retried
     if not ids:
@@ -110,7 +113,7 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
     assert leg is not None
     keep = Placed(message, Step.KEEP, next_id, leg)
     if retried is not None:
-        return keep._replace(warning=WARNING_REPEATED)
+        return keep._replace(warning=_first_warning(stays, ids, keep, retried), is_retry=True)
     is_exit = message.is_entry is not True and leg.stay is None
     if is_exit and message.plate and are_partners(state, message.plate, leg.plate, message.read_ms):
         meant = message._replace(plate=leg.plate)  # The exit has ended the stay of a stand-in.
@@ -129,6 +132,27 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
     if leg.record is None:
         return keep._replace(warning=WARNING_PASSAGE_ENDED)
     return keep._replace(step=_change(leg, meant))
+
+
+def _first_warning(stays: Stays, leg_ids: list[bytes], keep: Placed, note: RequestEffect) -> str:
+    """Why a message changed nothing when it first came; empty if it began a leg. ``note`` is the
+    effect of the message's own id: see `note_message`."""
+    message, leg = keep.message, keep.leg
+    assert message.request is not None
+    assert leg is not None
+    effects = map(stays.request_effect, leg_ids)
+    if any(it and effect_dot(it) == (note.origin, note.seq - 1) for it in effects):
+        return ""
+    if _beginning_id(message.request) in stays.requests:
+        return ""
+    revisions = (stays.requests[it] for it in _revision_ids(stays, message.passage)[0])
+    known = [removals.revision_of(it) or 0 for it in revisions if it.time < note.time]
+    revision = message.passage.revision
+    if revision is not None and revision < max(known, default=0):
+        return WARNING_SUPERSEDED
+    latest = latest_record(stays, leg.plate)
+    had_ended = leg.record is None and (latest is None or latest.time < note.time)
+    return WARNING_PASSAGE_ENDED if had_ended else WARNING_READ_AGAIN
 
 
 def _change(leg: Leg, message: Message) -> Step:
@@ -161,13 +185,18 @@ def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
 
 def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
     """Remember the id and the revision of a message that has been handled."""
-    if placed.warning == WARNING_REPEATED:
+    if placed.is_retry:
         return
     message, stays = placed.message, shared.replica.state.stays
     plate = message.plate or UNREADABLE
     revision = message.passage.revision
     own_id = _own_id(message)
     notes = [] if own_id is None else [removals.remembered_id(plate, own_id)]
+    # A retry must tell whether its message began the leg. The note of its id shows that by
+    # following the leg's event directly, and a second note is needed only if it does not.
+    leg = stays.request_effect(placed.next_id) if placed.step is Step.RECORD else None
+    if own_id and leg and effect_dot(leg) != (shared.replica_id, shared.replica.own_seq):
+        notes.append(removals.remembered_id(plate, _beginning_id(own_id)))
     if revision is not None and placed.warning != WARNING_SUPERSEDED:
         last, next_id = _last_revision(stays, message.passage)
         if revision != last and next_id not in stays.requests:
@@ -198,6 +227,10 @@ def _own_id(message: Message) -> bytes | None:
     return None if message.request == message.passage.id else message.request
 
 
+def _beginning_id(request: bytes) -> bytes:
+    return derived_id(request, "began")
+
+
 def _is_begun(stays: Stays, leg_id: bytes) -> bool:
     return stays.request_effect(leg_id) is not None or ending_id(leg_id) in stays.requests
 
@@ -213,10 +246,14 @@ def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
 
 def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:
     """The revision of the last message that counted, and the id for the next one."""
-    following = partial(derived_id, purpose="revision")
-    ids, next_id = _chain(following(passage.id), following, stays.requests.__contains__)
+    ids, next_id = _revision_ids(stays, passage)
     revision = removals.revision_of(stays.requests[ids[-1]]) if ids else None
     return revision, next_id
+
+
+def _revision_ids(stays: Stays, passage: Passage) -> tuple[list[bytes], bytes]:
+    following = partial(derived_id, purpose="revision")
+    return _chain(following(passage.id), following, stays.requests.__contains__)
 
 
 def _chain(

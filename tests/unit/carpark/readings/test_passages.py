@@ -248,7 +248,11 @@ def test_the_waiting_car_is_admitted_again_to_the_last_space(lot: list[Box]) -> 
     assert enter(b, "WV100") == ("ok", "read_again")
     for plate in ("WV1O0", "unknown"):
         assert enter(b, plate, request=plate.encode().ljust(16))[2] == same_car("WV100")
-        assert enter(a, plate, request=plate.encode().ljust(16)) == ("ok", "repeated")
+        assert enter(a, plate, request=plate.encode().ljust(16))[:3] == (
+            "ok",
+            "repeated",
+            "read_again",
+        )
     assert "WV100" not in withhold(same_car("WV100"))
     assert (inside(a, b), traffic(a), traffic(b)) == (["CAR1", "CAR2", "WV100"], *[(3, 0, 0)] * 2)
     assert enter(a, "WV100", gate=2) == ("already_inside",)

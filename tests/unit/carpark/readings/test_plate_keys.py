@@ -105,7 +105,7 @@ def test_each_unreadable_plate_is_a_separate_car_and_keeps_its_text(text: str) -
     left = b.ask(RecordExit(text, 1, REQUEST), Exit)
     assert (left.matched, left.warnings) == ("exact", ("unreadable",))
     assert left.plate == first.plate, "it has been inside for longest"
-    assert a.ask(RecordExit(text, 1, REQUEST), Exit).warnings == ("repeated",)
+    assert a.ask(RecordExit(text, 1, REQUEST), Exit).warnings == ("repeated", "unreadable")
     assert not unmatched_exits(a.node.state.stays, 0)
     assert a.ask(RecordExit(second.plate, 1, None), Exit).matched == "exact"
 

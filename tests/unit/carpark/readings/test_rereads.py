@@ -111,7 +111,7 @@ def test_a_later_retry_of_a_duplicate_reading_has_no_effect(
     stage.pass_ms(20_000)
     before = inside(b)
     outcome = b.ask(kind("KA1", 1, REQUEST), Entry if kind is Track else Exit)
-    assert outcome.warnings == ("repeated",)
+    assert outcome.warnings == ("repeated", "read_again")
     assert inside(a) == inside(b) == before
 
 
@@ -312,7 +312,7 @@ def test_the_retry_of_a_second_reading_names_its_gate(pair: tuple[Box, Box]) -> 
     for kind in (AskToEnter, RecordExit):
         request = kind.__name__.encode().ljust(16)
         *_, retry = (a.answer(a.submit(kind("KA1", 2, it))) for it in (None, request, request))
-        assert (retry.gate, retry.warnings) == (2, ("repeated",))
+        assert (retry.gate, retry.warnings) == (2, ("repeated", "read_again"))
 
 
 @pytest.mark.parametrize(("kind", "outcome"), [(Track, Entry), (RecordExit, Exit)])
@@ -444,7 +444,7 @@ def test_cars_without_a_readable_plate_are_counted_in_and_out(
     assert decided(b, AskToEnter("unknown", 2, REQUEST)).decision == "admitted"
     assert inside(a) == inside(b) == 4
     again = b.ask(Track("NO_PLATE", 1, bytes(16)), Entry)
-    assert (again.dot, again.warnings) == (entries[0].dot, ("repeated",))
+    assert (again.dot, again.warnings) == (entries[0].dot, ("repeated", "unreadable"))
     left = b.ask(RecordExit("N/A", 1, b"s" * 16), Exit)
     assert (left.plate, left.matched) == (entries[0].plate, "exact")
     assert b.ask(RecordExit("N/A", 1, b"s" * 16), Exit).dot == left.dot
