@@ -122,6 +122,8 @@ class NodeDriver:
             # Done before the store is woken, so that its thread need not wait for the GIL.
             self._set_timer()
         self._executor.execute(effects)
+        if self._tally is not None and effects.occurrences:
+            self._tally.count_lines(self.node.own_lines(effects.occurrences))
         if self._store.has_delayed_batches and self.node.is_disk_awaited:
             self._store.flush()
         if end is not None:

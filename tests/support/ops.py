@@ -47,6 +47,9 @@ LABELS = {
     "degraded": {"reason"},
     "event_loop_lag_seconds": {"le"},
     "stay_seconds": {"le"},
+    "decision_seconds": {"le"},
+    "opening_seconds": {"le"},
+    "withdrawals": {"gate", "direction"},
 }
 """The label names of every metric that has labels."""
 

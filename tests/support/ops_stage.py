@@ -195,6 +195,7 @@ class OpsOnStage:
         def watched() -> Effects:
             effects = take_effects()
             service.tally.count_effects(effects, self._pending.__contains__)
+            service.tally.count_lines(node.own_lines(effects.occurrences))
             for reply in effects.replies:
                 if reply.handle in self._pending:
                     self._pending.pop(reply.handle).put_nowait(reply.outcome)

@@ -94,6 +94,8 @@ class Call:
     """False: the call is late, or no member has performed it. Its local reply is then final."""
     delegated_outcome: Outcome | None = None
     """The result of delegating the call. It replaces the local reply."""
+    waits_since_ms: int | None = None
+    """When it arrived, if a driver waits for its decision."""
 
     def reply(self, outcome: Outcome, *, last: bool = True) -> None:
         """Send the outcome, or one page of it, on its way back."""

@@ -2,6 +2,28 @@
 
 from collections import Counter
 from dataclasses import dataclass, field
+from typing import Final
+
+REFUSAL_REASONS: Final = (
+    "auth",
+    "handshake",
+    "multipart",
+    "plain",
+    "routing_id",
+    "silent",
+    "unfinished",
+)
+DROP_REASONS: Final = (
+    "address",
+    "expired",
+    "full",
+    "gone",
+    "isolated",
+    "links",
+    "oversize",
+    "probe",
+    "waiting",
+)
 
 
 @dataclass(slots=True)
@@ -14,12 +36,10 @@ class Counters:
     bytes_in: int = 0
     bytes_out: int = 0
     refused: Counter[str] = field(default_factory=Counter)
-    """Unauthenticated peers and malformed messages, by reason (`monitor.refusal_reason`,
-    ``multipart``)."""
+    """Unauthenticated peers and malformed messages, by `REFUSAL_REASONS`."""
     dropped: Counter[str] = field(default_factory=Counter)
-    """Outgoing messages that could not be sent, by reason (``full``, ``gone``, ``expired``,
-    ``waiting``, ``links``, ``address``, ``oversize``). The reason ``isolated`` also counts the
-    incoming messages."""
+    """Outgoing messages that could not be sent, by `DROP_REASONS`. The reason ``isolated`` also
+    counts the incoming messages."""
 
     def count_received(self, size: int) -> None:
         """Count a received message of ``size`` bytes."""

@@ -6,13 +6,17 @@ keywords, never plates.
 Aggregate replicated values (``lot_...``, ``cluster_members``) with ``max``, and per-node activity
 with ``sum``. In a healthy car park, ``gate_owned`` sums to 1 for each gate.
 
+Every counter of an alert or of the dashboard starts at 0. Otherwise its first value would be 1, in
+which Prometheus sees no increase.
+
 Each scrape uses its own registry.
 """
 
 import platform
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Final
+from itertools import product
+from typing import Final, get_args
 
 from prometheus_client import CollectorRegistry, ProcessCollector, generate_latest
 from prometheus_client.core import (
@@ -24,11 +28,13 @@ from prometheus_client.core import (
 from prometheus_client.registry import Collector
 
 from parkingd import __version__
+from parkingd.carpark.api.denials import Denial
+from parkingd.peers.transport.counters import DROP_REASONS, REFUSAL_REASONS
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning
 from parkingd.protocol.members import MemberState
-from parkingd.protocol.wire.messages import WIRE_VERSION
-from parkingd.web.ops import tally
+from parkingd.protocol.values.histogram import Histogram
+from parkingd.protocol.wire.messages import WIRE_VERSION, Message
 from parkingd.web.ops.health import DEGRADATIONS, degradations, ready_checks
 from parkingd.web.ops.scrape import MetricsInput
 
@@ -69,6 +75,23 @@ _QUORUM_COUNTERS: Final = {
     "unanswered": "Requests to etcd that failed or timed out.",
     "news": "Responses from etcd with events that other nodes had committed first.",
 }
+
+MESSAGE_TYPES: Final = tuple(kind.__name__ for kind in get_args(Message))
+MESSAGE_REFUSALS: Final = (
+    *REFUSAL_REASONS,
+    *("malformed", "other_cluster", "oversize", "protocol_version", "unknown_kind"),
+    *("foreign_dot", "hello_on_pub", "name_taken", "other_lot", "replica_limit"),
+)
+"""Why the transport, the codec or the node refuses a message."""
+
+GATES_FROM_ZERO_MAX: Final = 100
+"""The counters of cars start at 0 for this many gates. Each gate has 19 of them, and a scrape of
+1,000 gates would stop the event loop for a quarter of a second."""
+_DECISIONS: Final = (
+    ("admitted", "ok"),
+    *(("denied", it) for it in Denial if it not in (Denial.UNKNOWN_GATE, Denial.NO_RIGHTS)),
+)
+"""The decisions at a gate that exists, with their reasons."""
 
 _SYNC_RESULTS: Final = {"pulls_answered": "served", "pulls_unanswered": "unanswered"}
 
@@ -131,14 +154,21 @@ def _counts(name: str, text: str, labels: tuple[str, ...], rows: Rows) -> Metric
     return family
 
 
-def _histogram(name: str, text: str, values: tally.Histogram) -> Metric:
+def _histogram(name: str, text: str, values: Histogram) -> Metric:
     family = HistogramMetricFamily(PREFIX + name, text)
     family.add_metric((), values.buckets(), values.sum)
     return family
 
 
-def _by_word(counts: Mapping[str, int]) -> Rows:
+def _by_word(counts: Mapping[str, int], from_zero: Iterable[str] = ()) -> Rows:
+    counts = {**dict.fromkeys(from_zero, 0), **counts}
     return [((word,), count) for word, count in sorted(counts.items())]
+
+
+def _by_gate[Key: tuple[object, ...]](counts: Mapping[Key, int], from_zero: Iterable[Key]) -> Rows:
+    """The rows of counts whose keys begin with a gate."""
+    counts = {**dict.fromkeys(from_zero, 0), **counts}
+    return [(tuple(map(str, key)), count) for key, count in sorted(counts.items())]
 
 
 def _stripped(counts: Mapping[str, int], prefix: str) -> dict[str, int]:
@@ -299,7 +329,7 @@ def _traffic(scrape: MetricsInput) -> Iterator[Metric]:
         "messages_received",
         "Valid messages from other nodes, by type.",
         ("type",),
-        _by_word(tallied.received),
+        _by_word(tallied.received, MESSAGE_TYPES),
     )
     yield _counts(
         "messages_sent",
@@ -313,13 +343,13 @@ def _traffic(scrape: MetricsInput) -> Iterator[Metric]:
         "messages_dropped",
         "Messages that could not be sent, or that `isolate` has dropped, by reason.",
         ("reason",),
-        _by_word(network.dropped),
+        _by_word(network.dropped, DROP_REASONS),
     )
     yield _counts(
         "messages_refused",
         "Rejected messages, by reason: unknown senders and malformed input.",
         ("reason",),
-        _by_word(_stripped(dict(scrape.status.counters), "refused_")),
+        _by_word(_stripped(dict(scrape.status.counters), "refused_"), MESSAGE_REFUSALS),
     )
 
 
@@ -424,29 +454,40 @@ def _gates(scrape: MetricsInput) -> Iterator[Metric]:
 
 def _cars(scrape: MetricsInput) -> Iterator[Metric]:
     tallied = scrape.tally
+    gates = [row.gate for row in scrape.gates[:GATES_FROM_ZERO_MAX]]
     yield _counts(
         "entries",
-        "Entries recorded here by track, by gate.",
+        "Entries recorded here by track and let-in, by gate.",
         ("gate",),
-        [((str(gate),), count) for gate, count in sorted(tallied.entries.items())],
+        [((str(gate),), tallied.entries[gate]) for gate in sorted({*gates, *tallied.entries})],
     )
     yield _counts(
         "exits",
         "Exits recorded here, by gate and by how they matched.",
         ("gate", "match"),
-        [((str(g), match), count) for (g, match), count in sorted(tallied.exits.items())],
+        _by_gate(tallied.exits, product((0, *gates), ("exact", "conflict", "none"))),
     )
+    decisions = [(gate, decision, reason) for gate in gates for decision, reason in _DECISIONS]
+    decisions.append((0, "denied", Denial.UNKNOWN_GATE))
     yield _counts(
         "admissions",
-        "Admission decisions returned to this node's clients, by gate.",
+        "Cars admitted or denied here, by gate.",
         ("gate", "decision", "reason"),
-        [
-            ((str(gate), decision, reason), count)
-            for (gate, decision, reason), count in sorted(tallied.admissions.items())
-        ],
+        _by_gate(tallied.admissions, decisions),
     )
-    yield _count("imported", "Cars recorded here by import.", tallied.imported)
+    yield _counts(
+        "withdrawals",
+        "Entries and exits taken back here, because the car backed out or was misread.",
+        ("gate", "direction"),
+        _by_gate(tallied.withdrawals, product(gates, ("in", "out"))),
+    )
+    yield _count("imported", "Entries recorded here by import.", tallied.imported)
     yield _histogram("stay_seconds", "Length of stay of exits recorded here.", tallied.stays)
+    yield _histogram(
+        "decision_seconds",
+        "Time from the arrival of an enter, exit, let-in or gate pulse here to its decision.",
+        scrape.daemon.node.decision_times,
+    )
 
 
 def _cameras(scrape: MetricsInput) -> Iterator[Metric]:
@@ -503,6 +544,7 @@ def _cameras(scrape: MetricsInput) -> Iterator[Metric]:
 def _barriers(scrape: MetricsInput) -> Iterator[Metric]:
     node = scrape.daemon.node
     pulses, failures = node.barrier_counts
+    gates = [row.gate for row in scrape.gates]
     own = [row for row in node.endpoint_rows if row.node == node.settings.name]
     yield _gauges(
         "device_up",
@@ -520,7 +562,12 @@ def _barriers(scrape: MetricsInput) -> Iterator[Metric]:
         "barrier_failures",
         "Cars and manual pulses for which no node has got a confirmation from the barrier.",
         ("gate",),
-        [((str(gate),), count) for gate, count in sorted(failures.items())],
+        [((str(gate),), failures.get(gate, 0)) for gate in sorted({*gates, *failures})],
+    )
+    yield _histogram(
+        "opening_seconds",
+        "Time from the arrival of a request until the relay confirmed this node's pulse for it.",
+        node.opening_times,
     )
 
 

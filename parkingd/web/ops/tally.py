@@ -1,24 +1,24 @@
 """The counters and histograms behind the metrics, derived from messages and effects.
 
-The daemon passes in every message and every batch of effects. Everything is counted on exactly one
-node, so sums over nodes are correct: a car is counted by the node that replied to its client,
-whichever node owns the gate.
+The daemon passes in every message and every batch of effects. Cars are counted from the journal, as
+in a report, so a response without an effect counts nothing. Each node counts only its own lines
+(`own_lines`), so sums over nodes are correct.
 
 Invariant: the keys of all counters come from bounded sets. A gate number above the maximum counts
 as gate 0. No plate is stored, and no names except those of members.
 """
 
-from bisect import bisect_left
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from typing import Final
 
-from parkingd.carpark.api.outcomes import Decision, Entry, Exit, ImportResult
-from parkingd.carpark.readings.car_events.idempotency import WARNING_REPEATED
-from parkingd.protocol.api.effects import Effects, Publish, Reply, Send
+from parkingd.carpark.api.denials import Denial
+from parkingd.protocol.api.effects import Effects, Publish, Send
 from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.members import Member, MemberState
+from parkingd.protocol.values.histogram import Histogram
 from parkingd.protocol.values.limits import GATES_MAX
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire.messages import Message
 
 LAG_BOUNDS_S: Final = (0.001, 0.005, 0.02, 0.1, 0.5, 1.5)
@@ -27,28 +27,6 @@ than 1.5 s it stops serving its gates."""
 
 STAY_BOUNDS_S: Final = (900, 3_600, 7_200, 14_400, 28_800, 86_400)
 """Buckets of stay length, from 15 minutes to a day."""
-
-
-class Histogram:
-    """A histogram with inclusive upper bounds, as in Prometheus."""
-
-    def __init__(self, bounds: Sequence[float]) -> None:
-        self.bounds = bounds
-        self._counts = [0] * (len(bounds) + 1)
-        self.sum = 0.0
-
-    def add(self, value: float) -> None:
-        """Count one more value."""
-        self._counts[bisect_left(self.bounds, value)] += 1
-        self.sum += value
-
-    def buckets(self) -> list[tuple[str, int]]:
-        """The cumulative buckets as (upper bound, count); the last bound is ``+Inf``."""
-        rows, total = [], 0
-        for bound, count in zip((*map(str, self.bounds), "+Inf"), self._counts, strict=True):
-            total += count
-            rows.append((bound, total))
-        return rows
 
 
 class Tally:
@@ -63,11 +41,13 @@ class Tally:
         """Changes of the state of members, by the new state."""
         self.flaps = 0
         self.entries: Counter[int] = Counter()
-        """Entries by gate."""
+        """Entries without an admission check, by gate."""
         self.exits: Counter[tuple[int, str]] = Counter()
         """Exits by gate and by how they matched a stay."""
         self.admissions: Counter[tuple[int, str, str]] = Counter()
         """Admissions by gate, decision and reason."""
+        self.withdrawals: Counter[tuple[int, str]] = Counter()
+        """The entries and exits that were taken back, by gate and direction."""
         self.imported = 0
         self.failures: Counter[str] = Counter()
         """Failed requests by error code."""
@@ -100,37 +80,41 @@ class Tally:
     def count_effects(
         self, effects: Effects, is_own: Callable[[int], bool] = lambda _: False
     ) -> None:
-        """Count the messages, replies and storage failures in these effects. ``is_own``: whether a
-        handle is of a query for the ops port, which is not counted."""
+        """Count the messages, failed requests and storage failures in these effects. ``is_own``:
+        whether a handle is of a query for the ops port, which is not counted."""
         for outgoing in effects.outgoing:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
-        if effects.replies:
-            self._count_replies(it for it in effects.replies if not is_own(it.handle))
+        for handle, outcome, _ in effects.replies:
+            # The daemon's own requests have negative handles.
+            if isinstance(outcome, Failure) and handle >= 0 and not is_own(handle):
+                self.failures[outcome.code] += 1
         for notice in effects.notices:
             if notice.event == "storage_failed":
                 self.storage_failures += 1
 
-    def _count_replies(self, replies: Iterable[Reply]) -> None:
-        for reply in replies:
-            if reply.handle < 0:
-                continue  # The daemon's own request.
-            match reply.outcome:
-                case Entry(gate=gate, warnings=warnings) if WARNING_REPEATED not in warnings:
-                    self.entries[_bounded(gate)] += 1
-                case Exit(gate=gate, warnings=warnings) as left if WARNING_REPEATED not in warnings:
-                    self.exits[_bounded(gate), left.matched] += 1
-                    if left.stay_s is not None:
-                        self.stays.add(left.stay_s)
-                case Decision(warnings=warnings) as made if WARNING_REPEATED not in warnings:
-                    self.admissions[_bounded(made.gate), made.decision, made.reason] += 1
-                case ImportResult(accepted=accepted):
-                    self.imported += accepted
-                case Failure(code=code):
-                    self.failures[code] += 1
+    def count_lines(self, lines: Iterable[Occurrence]) -> None:
+        """Count the cars in this node's own journal lines."""
+        for line in lines:
+            gate = line.gate if line.gate is not None and 1 <= line.gate <= GATES_MAX else 0
+            match line.type:
+                case "entered" if ("by", "import") in line.detail:
+                    self.imported += 1
+                case "entered":
+                    self.entries[gate] += 1
+                case "admitted":
+                    self.admissions[gate, "admitted", "ok"] += 1
+                case "denied":
+                    gate = 0 if line.reason == Denial.UNKNOWN_GATE else gate
+                    self.admissions[gate, "denied", line.reason or ""] += 1
+                case "exited" | "unmatched_exit":
+                    detail = dict(line.detail)
+                    self.exits[gate, str(detail.get("matched", "none"))] += 1
+                    if isinstance(stay_s := detail.get("stay_s"), int):
+                        self.stays.add(stay_s)
+                case "entry_withdrawn":
+                    self.withdrawals[gate, "in"] += 1
+                case "exit_withdrawn":
+                    self.withdrawals[gate, "out"] += 1
                 case _:
                     pass
-
-
-def _bounded(gate: int) -> int:
-    return gate if 1 <= gate <= GATES_MAX else 0

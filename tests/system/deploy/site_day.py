@@ -17,6 +17,7 @@ from typing import Any, Final
 
 from parkingd.cli.demo.ports import free_port
 from parkingd.client.control.client import ControlClient
+from parkingd.devices.barriers.stand_in import StandInRelay
 from tests.support.http import fetch
 from tools.bench.cars import GATES, ask
 from tools.bench.processes import Lot, Node, in_sync
@@ -32,6 +33,10 @@ JOIN_S: Final = 30.0
 SCRAPE_S: Final = 2
 START_S: Final = 30.0
 
+BARRIER: Final = """\
+gates.1.direction = "both"
+gates.1.barrier = {{ kind = "shelly", host = "127.0.0.1:{port}", input = "open-only" }}
+"""
 CONFIG: Final = """\
 global: {{scrape_interval: {scrape_s}s}}
 scrape_configs:
@@ -88,8 +93,10 @@ class Prometheus:
 @contextmanager
 def day() -> Iterator[tuple[Prometheus, float, float]]:
     """Yield the Prometheus that scraped the run, and the run's start and end as `time.time`."""
-    with Lot("--ops", "0", "--spaces", "60") as lot:
+    relay = StandInRelay("127.0.0.1", 0, lambda _: None)
+    with relay, Lot("--ops", "0", "--spaces", "60") as lot:
         nodes = lot.start_all(*NAMES)
+        ask(nodes[0].connect(), "devices_apply", {"file": BARRIER.format(port=relay.port)})
         ports = {node.name: str(node.address("ops")) for node in nodes}
         prometheus = Prometheus(lot.home, ports)
         try:

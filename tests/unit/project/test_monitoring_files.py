@@ -6,10 +6,13 @@ from html import unescape
 
 import pytest
 from prometheus_client.core import Metric
+from prometheus_client.samples import Sample
 
+from parkingd.carpark.api.denials import Denial
+from parkingd.peers.transport.counters import DROP_REASONS
 from parkingd.protocol.api.node_warnings import KINDS
 from parkingd.web.ops.health import DEGRADATIONS
-from parkingd.web.ops.metrics import families
+from parkingd.web.ops.metrics import MESSAGE_REFUSALS, families
 from tests import ROOT
 from tests.support.ops import LABELS
 from tests.support.ops_stage import OpsOnStage
@@ -89,6 +92,50 @@ def test_every_label_of_an_expression_belongs_to_one_of_its_metrics(
             for label in listed.split(",")
         }
         assert used <= known, text
+
+
+@pytest.fixture(scope="module")
+def first_scrape() -> dict[str, list[Sample]]:
+    """The counters and histograms of a node that has seen no car and no other node."""
+    (box,) = Stage().found("gary", gates=2)
+    found: dict[str, list[Sample]] = {}
+    with OpsOnStage(box) as ops:
+        for family in families(ops.scrape()):
+            for suffix in SUFFIXES[family.type] if family.type != "gauge" else ():
+                name = family.name + suffix
+                found[name] = [it for it in family.samples if it.name == name]
+    return found
+
+
+def test_every_counter_of_an_expression_is_there_before_its_first_increase(
+    first_scrape: dict[str, list[Sample]],
+) -> None:
+    texts = [ALERTS.read_text(), *expressions()]
+    selectors = {it for text in texts for it in re.findall(r"(parkingd_\w+)(\{.*?\})?", text)}
+    counters = {(name, matchers) for name, matchers in selectors if name in first_scrape}
+    assert len(counters) > 20
+    for name, matchers in counters:
+        samples = first_scrape[name]
+        assert samples, name
+        for label, values in re.findall(r'(\w+)=~?"([\w|]+)"', matchers):
+            assert set(values.split("|")) <= {it.labels[label] for it in samples}, name
+        if "gate" in samples[0].labels:
+            assert {it.labels["gate"] for it in samples} >= {"1", "2"}, name
+            assert {it.value for it in samples} == {0}, name
+
+
+def test_every_reason_of_a_denial_starts_at_zero(first_scrape: dict[str, list[Sample]]) -> None:
+    reasons = {it.labels["reason"] for it in first_scrape["parkingd_admissions_total"]}
+    assert reasons == {"ok", *Denial} - {Denial.NO_RIGHTS}
+
+
+def test_every_reason_to_refuse_or_drop_a_message_starts_at_zero() -> None:
+    folders = ("peers/transport", "protocol", "node", "daemon")
+    paths = (it for folder in folders for it in (ROOT / "parkingd" / folder).rglob("*.py"))
+    source = "".join(it.read_text() for it in paths)
+    refusals = re.findall(r'(?:WireError\("|_refuse\("|counters\["refused_)(\w+)"', source)
+    assert set(refusals) <= set(MESSAGE_REFUSALS)
+    assert set(re.findall(r'dropped\["(\w+)"', source)) == set(DROP_REASONS)
 
 
 def test_every_alert_has_an_expression_a_severity_and_annotations() -> None:

@@ -28,15 +28,17 @@ from parkingd.carpark.api.commands import (
     Track,
 )
 from parkingd.carpark.api.list_arguments import ImportRow, ListRow
-from parkingd.carpark.api.outcomes import Decision, Entry, Exit, Status
+from parkingd.carpark.api.outcomes import Status
 from parkingd.protocol.api.effects import Effects, Level, Notice, Reply
 from parkingd.protocol.api.facts import DevicesConfigured, MachineWarnings
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcome import Failure
+from parkingd.protocol.values.histogram import Histogram
+from parkingd.protocol.values.lines import Occurrence
 from parkingd.web.ops import service
 from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition, families
-from parkingd.web.ops.tally import Histogram, Tally
+from parkingd.web.ops.tally import Tally
 from tests.support.ops import LABELS
 from tests.support.ops_stage import OpsOnStage
 from tests.support.scripted import Box, Stage
@@ -63,6 +65,10 @@ def scrape(ops: OpsOnStage) -> dict[str, dict[tuple[str, ...], float]]:
             rows = found.setdefault(sample.name.removeprefix("parkingd_"), {})
             rows[tuple(sample.labels[key] for key in sorted(sample.labels))] = sample.value
     return found
+
+
+def counted(rows: dict[tuple[str, ...], float]) -> dict[tuple[str, ...], float]:
+    return {labels: value for labels, value in rows.items() if value}
 
 
 def degraded(ops: OpsOnStage) -> str:
@@ -181,7 +187,7 @@ def test_both_sides_of_a_partition_own_every_gate() -> None:
             assert set(scrape(ops)["gate_owned"].values()) == {1}
 
 
-def test_cars_are_counted_by_the_replying_node_and_duplicates_are_not_counted(
+def test_cars_are_counted_by_gate_and_duplicates_are_not_counted(
     ops: OpsOnStage,
 ) -> None:
     request = b"r" * 16
@@ -198,11 +204,11 @@ def test_cars_are_counted_by_the_replying_node_and_duplicates_are_not_counted(
     ops.box.submit(ImportRows(rows))
     ops.box.submit(Correct("", "A2", None))
     values = scrape(ops)
-    assert values["entries_total"] == {("2",): 1}
-    assert values["exits_total"] == {("1", "none"): 1, ("2", "exact"): 1}
-    assert values["admissions_total"] == {
+    assert counted(values["entries_total"]) == {("2",): 1}
+    assert counted(values["exits_total"]) == {("1", "none"): 1, ("2", "exact"): 1}
+    assert counted(values["admissions_total"]) == {
         ("denied", "0", "unknown_gate"): 1,
-        ("admitted", "1", "ok"): 2,
+        ("admitted", "1", "ok"): 1,
         ("denied", "2", "already_inside"): 1,
     }
     assert values["imported_total"][()] == 2
@@ -286,8 +292,8 @@ def test_network_and_rejection_counters_are_exported_by_reason(ops: OpsOnStage) 
     values = scrape(ops)
     assert values["network_received_bytes_total"][()] == 100
     assert values["network_sent_bytes_total"][()] == 7
-    assert values["messages_dropped_total"] == {("full",): 2}
-    assert values["messages_refused_total"] == {("other_cluster",): 5, ("name_taken",): 1}
+    assert counted(values["messages_dropped_total"]) == {("full",): 2}
+    assert counted(values["messages_refused_total"]) == {("other_cluster",): 5, ("name_taken",): 1}
     assert values["name_conflicts_total"][()] == 1
 
 
@@ -353,19 +359,12 @@ def test_internal_requests_of_the_daemon_are_not_counted() -> None:
     assert tally.failures == {"not_ready": 1}
 
 
-@given(st.integers(), st.sampled_from([Entry, Exit, Decision]))
-def test_the_gate_label_is_bounded_for_any_gate_number(
-    gate: int, kind: type[Entry | Exit | Decision]
-) -> None:
-    outcome = {
-        Entry: Entry("A1", gate, (1, 1), 0),
-        Exit: Exit("A1", gate, "none", None, (1, 1)),
-        Decision: Decision("denied", "unknown_gate", "A1", gate, None, None, None),
-    }[kind]
+@given(st.integers(), st.sampled_from(["entered", "unmatched_exit", "denied"]))
+def test_the_gate_label_is_bounded_for_any_gate_number(gate: int, type_: str) -> None:
     tally = Tally()
-    tally.count_effects(Effects(replies=(Reply(1, outcome),)))
-    (counted,) = [*tally.entries, *(each[0] for each in (*tally.exits, *tally.admissions))]
-    assert counted == (gate if 1 <= gate <= 1_000 else 0)
+    tally.count_lines([Occurrence(1, 0, type_, "A1", gate, reason="invalid_plate")])
+    (label,) = [*tally.entries, *(each[0] for each in (*tally.exits, *tally.admissions))]
+    assert label == (gate if 1 <= gate <= 1_000 else 0)
 
 
 # --- health --------------------------------------------------------------------------------------
