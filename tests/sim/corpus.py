@@ -37,6 +37,9 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
     ("storm", 390415940): "a second reading shares a pulse, and a hung disk fails its response",
     ("storm", 390415981): "a stranded driver's plate is read again in Cyrillic letters",
     ("site", 3379, "broken-links,crowds,restarts"): "a timed opening ends within a node's turn",
+    ("storm", 56): "frames wait for seconds, while their receiver restarts",
+    ("site", 3102, "broken-links,crowds,restarts"): "a link is up, but no node has dialled yet",
+    ("site", 3210, "broken-links,crowds,restarts"): "a gate is taken just after its disk has hung",
     ("storm", 15): "one plate is inside both with and without its region",
 }
 """Seed -> the rare state that it reached."""

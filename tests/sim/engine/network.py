@@ -3,9 +3,9 @@
 There are three paths between nodes, as in the product. A request to an address arrives at a ROUTER
 and carries a return route. A reply along a route reaches only the process that sent the request. A
 publication reaches the subscribers of its address. A partition blocks all three at the time of
-arrival, so frames in flight are dropped too. A replayed frame reaches only the process that it was
-sent to, because its key belongs to one connection. A published frame is encoded and decoded once,
-and its receivers share the immutable message.
+arrival, so frames in flight are dropped too. A frame reaches only the process that ran when it was
+sent, however long it waits or is replayed: no socket queues for an absent peer. A published frame
+is encoded and decoded once, and its receivers share the immutable message.
 
 A running machine refuses connections if no process listens. A paused process accepts them, and a
 machine without power does not respond.
@@ -34,8 +34,6 @@ RECONNECT_MS: Final = 150
 
 INBOX_MAX: Final = 2_000
 """The number of messages that the sockets of a paused process buffer. The rest are dropped."""
-
-ANY_PROCESS: Final = -1
 
 HANG_UP_MS_MAX: Final = 10
 """The maximum delay from the death of a process until its peers try to reconnect."""
@@ -178,7 +176,7 @@ class Network:
                 continue  # The subscription outlived the old process and is still reconnecting.
             if decoded is None:
                 decoded = self._over_the_wire(source, None, message)
-            self._transmit(source, target, ANY_PROCESS, source.as_publisher, decoded)
+            self._transmit(source, target, target.process, source.as_publisher, decoded)
 
     def send(self, source: Machine, to: Address | Route, message: Message) -> None:
         """Send a request to an address, or a reply along a route."""
@@ -187,7 +185,7 @@ class Network:
             target = cluster.at_host(to.host)
             if target is None or to.port != ROUTER_PORT:
                 return
-            process, sender = ANY_PROCESS, source.as_requester
+            process, sender = target.process, source.as_requester
         else:
             index, process = route_of(to)
             target, sender = cluster.machines[index], source.as_responder
@@ -233,8 +231,7 @@ class Network:
             cluster.at(again_ms, arrive, source, target, process, sender, message)
         if self._replay and rng() < self._replay:
             late_ms = int(rng() * self._replay_ms_max)
-            heard = target.process if process == ANY_PROCESS else process
-            cluster.at(at_ms + late_ms, arrive, source, target, heard, sender, message)
+            cluster.at(at_ms + late_ms, arrive, source, target, process, sender, message)
 
     def _delay_ms(self) -> int:
         """The base delay plus an exponentially distributed delay."""
@@ -258,7 +255,7 @@ class Network:
             if isinstance(sender.link, Route) and self._rng.random() < 0.5:
                 self._refuse(source, target, 2)
             return
-        if process != ANY_PROCESS and process != target.process:
+        if process != target.process:
             return
         clone = source.clone or target.clone
         if clone is not None:

@@ -28,6 +28,7 @@ class Excuse(Enum):
     ADMITTED_COPY = "one copy of a request is denied, and a later copy is admitted"
     LOSS = "Every lost message can add a retry"
     UNHEALTHY = "The deadlines apply to healthy nodes"
+    UNCONNECTED = "until discovery connects them, both sides serve every gate"
     BROKEN_LINK = "A gate can lack an owner while single links are broken"
     LARGE_CLUSTER = "With more than 20 members, a failover may take 3 s longer"
     NO_WAY_TO_RELAY = "A node that knows of the decision must live and reach the relay"
