@@ -50,7 +50,7 @@ def just_read(other: str) -> str:
 
 def same_car(other: str) -> str:
     """The warning that this reading counts as the car that was recorded under another plate."""
-    return Coded(f"counted as the same car as {other}", SAME_CAR)
+    return Coded(f"counted as the same car as {other}", SAME_CAR, plate=other)
 
 
 def same_holder(reading: str, other: str) -> str:
@@ -112,6 +112,11 @@ def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
     second."""
     matches = (it for it in codes_of(warnings) if it.code in (COUNTED_AS, SAME_HOLDER))
     return next(((it.reading, it.plate) for it in matches), None)
+
+
+def same_car_in(warnings: Iterable[str]) -> list[str]:
+    """The other plates under which these warnings say that the car was recorded."""
+    return [it.plate for it in codes_of(warnings) if it.code in (SAME_CAR, SAME_HOLDER)]
 
 
 def withhold(text: str) -> str:

@@ -113,6 +113,8 @@ ALL_ENTRIES_MAX: Final = 2 * LISTED_MAX
 GROUPS_MAX: Final = 10_000
 """Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""
 
+CAR_TAGS_MAX: Final = 4
+"""The tags by which an `Opening` names its car."""
 OPENED_REQUESTS_MAX: Final = 256
 """The most request ids that the confirmation of one pulse names."""
 

@@ -12,6 +12,7 @@ from parkingd.core.lot.levels import LEVEL_MAX
 from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
     BEATS_EVERY_MAX,
+    CAR_TAGS_MAX,
     CHUNK_BYTES_MAX,
     DISPUTES_MAX,
     EARLY_MAX,
@@ -213,6 +214,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         messages.Opening, 4,
         gate=GATE, request=REQUEST, wall_ms=WALL_MS, age_ms=WALL_MS,
         is_again=BOOLEAN, is_repeated=BOOLEAN, is_outdated=BOOLEAN,
+        tags=checked(lambda it: checks.request_ids(it, CAR_TAGS_MAX, "tags")),
     ),
     28: layout(
         messages.Opened, 4,

@@ -98,7 +98,7 @@ _SENTENCES: Final = {
     sentence_codes.SAME_HOLDER: (
         f"counted as the same car as {_PLATE}, which has the same holder as {_READING}"
     ),
-    sentence_codes.SAME_CAR: "counted as the same car as ",
+    sentence_codes.SAME_CAR: f"counted as the same car as {_PLATE}",
     sentence_codes.JUST_READ: f"{_PLATE} was just read at this gate",
     sentence_codes.LEFT_AS: "if it left as [^,]*, `(?P<command>[^`]*)`",
     sentence_codes.COUNTED_AS: f"{_READING} counts as the listed plate {_PLATE}",

@@ -438,7 +438,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     ),
     msg.DeviceAck: every_field(msg.DeviceAck, names, st.integers(0, 1_023), incarnations, numbers),
     msg.Opening: every_field(
-        msg.Opening, upwards(GATES_MAX), ids16, walls, walls, *[st.booleans()] * 3
+        msg.Opening, upwards(GATES_MAX), ids16, walls, walls, *[st.booleans()] * 3, up_to(4, ids16)
     ),
     msg.Opened: every_field(
         msg.Opened, upwards(GATES_MAX), up_to(4, ids16), walls, walls, st.booleans(), st.booleans()

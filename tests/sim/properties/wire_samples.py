@@ -151,6 +151,7 @@ BODIES: tuple[ev.Body, ...] = (
 )
 LATER: dict[str, msg.Message] = {
     "message/PastChanges/totals": msg.PastChanges(17, 99, 6, (), True, serves_totals=True),
+    "message/Opening/tags": msg.Opening(2, CAUSE, WALL_MS, 40, True, tags=(CAUSE,)),
     "message/Opened/again": msg.Opened(2, (CAUSE,), WALL_MS, 7, True, is_again=True),
     "message/Heartbeat/contested": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), contested=((2, "hoek"), (3, "larry"))
