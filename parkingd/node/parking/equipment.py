@@ -11,6 +11,7 @@ from parkingd.carpark.device_status.overview import DeviceOverview
 from parkingd.carpark.health.openings import Openings
 from parkingd.carpark.lanes.broadcasts import BroadcastTurns
 from parkingd.carpark.lanes.lanes import Lanes
+from parkingd.carpark.lanes.peer_copies import PeerCopies
 from parkingd.core.time.ids import Now
 from parkingd.node.cluster.cluster import Cluster
 
@@ -28,8 +29,9 @@ class Equipment:
         self.openings = Openings(shared, self.faults)
         quality = self.contacts.quality
         turns = BroadcastTurns(shared, cluster.gates, readiness.may_claim)
+        copies = PeerCopies(shared, cluster.replication)
         self.lanes = Lanes(
-            shared, self.endpoints, quality, self.openings, readiness.is_ready, turns
+            shared, self.endpoints, quality, self.openings, readiness.is_ready, turns, copies
         )
         cameras = CameraWarnings(shared, exchange, self.machines, self.faults)
         self.overview = DeviceOverview(shared, exchange, self.endpoints, cameras, quality)
