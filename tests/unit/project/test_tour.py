@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from parkingd.carpark.api.commands import Track
 from tests import ROOT
 from tests.support.markdown import text_of
 from tests.support.scripted import Stage
@@ -32,7 +33,7 @@ def test_the_stated_lengths_are_those_of_the_named_code():
 def play_cars_and_faults():
     stage = Stage()
     a, b, _ = stage.found("a", "b", "c")
-    a.track("ABC123", b"r" * 16)
+    a.node.submit_tracks([(0, Track("ABC123", 1, b"r" * 16), a.now.mono_ms + 5_000)], a.now)
     enter(a, "A1")
     b.exit("A1")
     stage.partition("c")
