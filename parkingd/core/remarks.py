@@ -1,8 +1,8 @@
 """Sentences for people that programs can recognise without reading them.
 
 A `Coded` text is a string with a code. It passes through exceptions and outcomes like any other
-string, and JSON shows it as a `Remark` beside the field that has the sentence. Formatting it, or
-sending it to another node, leaves a plain string.
+string, and JSON shows it as a `Remark` beside the field that has the sentence. Formatting it leaves
+a plain string. So does sending it to another node, except in the outcome of a lane command.
 
 Invariant: the values disclose nothing that the sentence does not.
 """

@@ -16,14 +16,20 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
 
+from parkingd.carpark import previous_release
 from parkingd.carpark.admission.pending import PendingEnter
+from parkingd.carpark.api.outcomes import Decision
+from parkingd.carpark.calls import lane_codec
 from parkingd.core.lot.gates import fence_of
+from parkingd.core.remarks import reworded
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import GONE, Member
 from parkingd.protocol.values.limits import HOPS_MAX
 from parkingd.protocol.wire.messages import EnterAnswer, EnterAsk
+from parkingd.protocol.wire.previous_release import OldEnterAnswer
 
 RETRY_MS: Final = 20
 """Retry delay after a `not_owner` response, and while the admission mode is undecided: a few round
@@ -92,17 +98,30 @@ class Forwarding:
             self._forwarded.pop(car.forward_nonce, None)
             car.forward_nonce = None
 
-    def on_answer(self, answer: EnterAnswer) -> PendingEnter | None:
-        """The client's request that this response is for. The response to a relayed request is sent
-        back, and one that nobody awaits is dropped."""
-        car = self._forwarded.get(answer.nonce)
-        if car is not None:
+    def on_answer(
+        self, answer: EnterAnswer | OldEnterAnswer
+    ) -> tuple[PendingEnter, Decision | Failure] | None:
+        """The client's request that this response is for, and its outcome. The response to a
+        relayed request is sent back. One that nobody awaits, or that is unreadable, is dropped."""
+        shared = self._shared
+        car = self._forwarded.get(answer.nonce) or self._relayed.pop(answer.nonce, None)
+        if car is not None and isinstance(answer, OldEnterAnswer) and not car.has_old_form:
+            answer = previous_release.new_enter_answer(shared, answer, car.command, car.key)
+        if car is not None and car.route is not None:
+            shared.outbox.send(car.route, replace(answer, nonce=car.nonce))
+            return None
+        outcome = None
+        if car is not None and isinstance(answer, EnterAnswer):
             self.cancel(car)
-        elif (relayed := self._relayed.pop(answer.nonce, None)) and relayed.route is not None:
-            self._shared.outbox.send(relayed.route, replace(answer, nonce=relayed.nonce))
-        else:
-            self._shared.counters["enter_answers_unasked"] += 1
-        return car
+            outcome = lane_codec.unpack_outcome_untrusted(answer.outcome, car.command)
+        if car is None or not isinstance(outcome, Decision | Failure):
+            shared.counters["enter_answers_unasked"] += 1
+            return None
+        if isinstance(outcome, Failure) and answer.owner:
+            # The owner wrote the message, so "this node" in it is not the client's node.
+            said = f"{answer.owner}, which serves gate {car.command.gate}, says: {outcome.reason}"
+            outcome = replace(outcome, reason=reworded(outcome.reason, said))
+        return car, outcome
 
     def retry_soon(self, car: PendingEnter, now: Now) -> None:
         """Schedule a retry, because the latest attempt has found no node that may decide. If the
@@ -151,6 +170,19 @@ class Forwarding:
         self._unanswered.pop(gate, None)
 
     # --- requests of other nodes -----------------------------------------------------------
+
+    def answer(self, car: PendingEnter, outcome: Decision | Failure) -> None:
+        """Send the outcome of another node's request back."""
+        assert car.route is not None
+        shared = self._shared
+        claim = shared.replica.state.metadata.claim(car.command.gate) if shared.has_lot else None
+        answer: EnterAnswer | OldEnterAnswer
+        if car.has_old_form:
+            answer = previous_release.old_enter_answer(car.nonce, outcome, claim)
+        else:
+            owner = "" if claim is None else claim.owner
+            answer = EnterAnswer(car.nonce, lane_codec.pack_outcome(outcome), owner)
+        shared.outbox.send(car.route, answer)
 
     def relay(self, car: PendingEnter, now: Now) -> bool:
         """Send another node's request on towards the gate's owner. Returns False at a dead end."""
@@ -220,21 +252,14 @@ class Forwarding:
         sent_ms = now.mono_ms if car.sent_ms is None else car.sent_ms
         ask = EnterAsk(
             nonce,
-            car.command.plate,
-            car.command.gate,
-            car.request,
+            lane_codec.pack_command(car.command, sent_ms),
             *claim,
             max(0, car.deadline_ms - now.mono_ms),
-            car.command.seen,
             max(0, now.wall_ms - (now.mono_ms - sent_ms)),
             via,
-            car.command.passage,
-            None if car.command.read_ms is None else max(0, sent_ms - car.command.read_ms),
-            car.command.by,
-            car.command.earlier,
-            car.command.partial,
         )
-        self._shared.outbox.send(hop.link, ask)
+        is_old = car.has_old_form or previous_release.is_old(hop)
+        self._shared.outbox.send(hop.link, previous_release.old_ask(ask) if is_old else ask)
         return nonce
 
 

@@ -6,12 +6,15 @@ that never came in.
 
 from typing import Final
 
+from parkingd.carpark import previous_release
 from parkingd.carpark.admission.pending import PendingEnter
 from parkingd.carpark.api.commands import AskToEnter
+from parkingd.carpark.calls import lane_codec
 from parkingd.core.time.ids import Now
 from parkingd.protocol.cluster.membership.replay_window import ReplayWindow
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import EnterAsk, Sender
+from parkingd.protocol.wire.previous_release import OldEnterAsk
 
 LATE_MS: Final = 250
 """Tolerance for the age of a forwarded request. If halved, a request that overtook a change of the
@@ -25,9 +28,12 @@ class IncomingAsks:
         self._shared = shared
         self._window = ReplayWindow(shared.members)
 
-    def accept(self, sender: Sender, ask: EnterAsk, now: Now) -> PendingEnter | None:
+    def accept(
+        self, sender: Sender, message: EnterAsk | OldEnterAsk, now: Now
+    ) -> PendingEnter | None:
         """The request in this message; None if the message is dropped."""
         shared = self._shared
+        ask = previous_release.new_ask(message) if isinstance(message, OldEnterAsk) else message
         if sender.link is None:
             shared.counters["enter_asks_dropped"] += 1
             return None
@@ -38,17 +44,10 @@ class IncomingAsks:
         if age_ms > ask.remaining_ms + LATE_MS:  # The car may have entered elsewhere since.
             shared.counters["enter_asks_late"] += 1
             return None
-        command = AskToEnter(
-            ask.plate,
-            ask.gate,
-            ask.request,
-            ask.seen,
-            passage=ask.passage,
-            by=ask.by,
-            read_ms=None if ask.age_ms is None else now.mono_ms - age_ms - ask.age_ms,
-            earlier=ask.earlier,
-            partial=ask.partial,
-        )
+        command = lane_codec.unpack_command_untrusted(ask.command, now.mono_ms - age_ms)
+        if not isinstance(command, AskToEnter):
+            shared.counters["enter_asks_dropped"] += 1
+            return None
         return PendingEnter(
             command,
             now.mono_ms + ask.remaining_ms,
@@ -58,6 +57,7 @@ class IncomingAsks:
             known_claim=(ask.epoch, ask.owner),
             sent_ms=now.mono_ms - age_ms,
             via=ask.via,
+            has_old_form=ask is not message,
         )
 
     def may_be_abandoned(self, car: PendingEnter, now: Now) -> bool:

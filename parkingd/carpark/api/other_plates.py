@@ -4,26 +4,23 @@ Responses to `enter`, `track` and `exit` go to lanes, which may not learn other 
 response names another plate only in a sentence of this module. Each has a code, by which `withhold`
 replaces it. Formatting a sentence drops its code, so no other module may build on one.
 
-Between nodes the codes travel beside the sentences: the sender adds `codes_of`, and the receiver
-restores them with `with_code`. `previous_release` depends on the words.
+The codes travel between nodes with their sentences, but `previous_release` depends on the words.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from parkingd.core.remarks import Coded, code_of
-from parkingd.protocol.wire.sentence_codes import (
-    COUNTED_AS,
-    JUST_READ,
-    LEFT_AS,
-    LIKE_DENIED,
-    LIKE_LISTED,
-    PERMIT_IN_USE,
-    SAME_CAR,
-    SAME_HOLDER,
-    VISITOR_OF_PERMIT,
-    SentenceCode,
-)
+
+JUST_READ: Final = "just_read"
+SAME_CAR: Final = "same_car"
+SAME_HOLDER: Final = "same_holder"
+LEFT_AS: Final = "left_as"
+COUNTED_AS: Final = "counted_as"
+LIKE_DENIED: Final = "like_denied"
+LIKE_LISTED: Final = "like_listed"
+PERMIT_IN_USE: Final = "permit_in_use"
+VISITOR_OF_PERMIT: Final = "visitor_of_permit"
 
 _FOR_LANES: Final = {
     JUST_READ: "a similar plate was just read at this gate",
@@ -89,37 +86,29 @@ def admitted_as_visitor(why: str) -> str:
     return Coded(text, VISITOR_OF_PERMIT) if code_of(why) == PERMIT_IN_USE else text
 
 
-def codes_of(sentences: Iterable[str]) -> tuple[SentenceCode, ...]:
-    """The codes of those sentences that name another plate."""
-    return tuple(
-        SentenceCode(it, it.code, **{name: str(value) for name, value in it.values.items()})
-        for it in sentences
-        if isinstance(it, Coded) and it.code in _FOR_LANES
-    )
-
-
-def with_code(sentence: str, codes: Iterable[SentenceCode]) -> str:
-    """A sentence of another node, with its code if one of these belongs to it."""
-    for it in codes:
-        if it.sentence == sentence:
-            values = {"plate": it.plate, "reading": it.reading, "command": it.command}
-            return Coded(sentence, it.code, **{name: text for name, text in values.items() if text})
-    return sentence
+def _values_of(sentences: Iterable[str], *codes: str) -> Iterator[dict[str, str]]:
+    """The values of each sentence that has one of these codes. Those that another node has left out
+    are empty."""
+    for it in sentences:
+        if isinstance(it, Coded) and it.code in codes:
+            yield {name: str(it.values.get(name, "")) for name in ("plate", "reading", "command")}
 
 
 def near_match_in(warnings: Iterable[str]) -> tuple[str, str] | None:
     """The reading and the listed plate, if one of these warnings says that the first counts as the
     second."""
-    matches = (it for it in codes_of(warnings) if it.code in (COUNTED_AS, SAME_HOLDER))
-    return next(((it.reading, it.plate) for it in matches), None)
+    matches = _values_of(warnings, COUNTED_AS, SAME_HOLDER)
+    return next(((it["reading"], it["plate"]) for it in matches), None)
 
 
 def same_car_in(warnings: Iterable[str]) -> list[str]:
     """The other plates under which these warnings say that the car was recorded."""
-    return [it.plate for it in codes_of(warnings) if it.code in (SAME_CAR, SAME_HOLDER)]
+    return [it["plate"] for it in _values_of(warnings, SAME_CAR, SAME_HOLDER)]
 
 
 def withhold(text: str) -> str:
     """The text without the plate of another car."""
-    codes = codes_of([text])
-    return _FOR_LANES[codes[0].code].format_map(codes[0]._asdict()) if codes else text
+    if not isinstance(text, Coded) or text.code not in _FOR_LANES:
+        return text
+    (values,) = _values_of([text], text.code)
+    return _FOR_LANES[text.code].format_map(values)

@@ -29,6 +29,7 @@ from parkingd.protocol.api.json_forms import (
 )
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome, RecordedOutcome
 from parkingd.protocol.values.frozen import frozen
+from parkingd.protocol.wire.layout import CODE
 
 
 @dataclass(slots=True, unsafe_hash=True)  # Immutable by convention: frozen is slower.
@@ -48,7 +49,7 @@ class Decision(RecordedOutcome):
 
     decision: str
     """``admitted`` or ``denied``."""
-    reason: str
+    reason: Annotated[str, CODE]
     """``ok``, or the code of the denial, such as ``full`` or ``already_inside``."""
     plate: str
     """The normalised plate. An invalid plate stays as it was typed."""

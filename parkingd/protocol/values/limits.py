@@ -39,6 +39,11 @@ CHUNK_CREDIT: Final = 6
 
 NAME_LENGTH_MAX: Final = 63
 PLATE_LENGTH_MAX: Final = 16
+LANE_VALUE_BYTES_MAX: Final = 32 * 1024
+"""A packed lane command or outcome. Most take under 200 bytes."""
+REMAINING_MS_MAX: Final = 24 * 3600 * 1000
+"""The longest time for which a node waits for another to perform a request."""
+
 RAW_LENGTH_MAX: Final = 64
 TEXT_LENGTH_MAX: Final = 200
 

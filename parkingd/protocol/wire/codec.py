@@ -68,6 +68,8 @@ DEFLATE_FROM_BYTES: Final = 512
 DEFLATE_LEVEL: Final = 1
 """The fastest level: 0.2 ms for 500 enters. Higher levels gain nothing, because the remaining bytes
 are random ids."""
+MAP_LENGTH_MAX: Final = 256
+"""Far more than the fields of any class, also in a later version."""
 
 _DEFLATED: Final = {
     KIND_DELTA: (0, DELTA_BYTES_MAX),
@@ -176,6 +178,16 @@ def decode_untrusted(frame: bytes, *, cluster: str) -> Decoded:
         checks.integer(incarnation, 0, checks.INCARNATION_MAX, "incarnation"),
         previous_release.with_codes(layout.unpack(body, 0)),
     )
+
+
+def pack_maps(value: object) -> bytes:
+    """Plain data with maps, which a message can carry only in packed form."""
+    return _pack(value)
+
+
+def unpack_maps_untrusted(packed: bytes) -> object:
+    """The data that `pack_maps` has packed. The caller checks its types."""
+    return _unpack(packed, MAP_LENGTH_MAX)
 
 
 # --- events ------------------------------------------------------------------------------------
@@ -325,7 +337,7 @@ def _frame_bytes_max(kind: int) -> int:
     return CHUNK_FRAME_BYTES_MAX if kind in LARGE_KINDS else FRAME_BYTES_MAX
 
 
-def _unpack(packed: bytes) -> object:
+def _unpack(packed: bytes, map_length_max: int = 0) -> object:
     """Unpack MessagePack. The result holds ints, texts, binaries and tuples, and maybe other values
     that `checks` refuses. The input bounds each text and binary, and the layouts limit them."""
     if len(packed) > _PACKED_BYTES_MAX:
@@ -335,7 +347,7 @@ def _unpack(packed: bytes) -> object:
             packed,
             use_list=False,
             max_array_len=ARRAY_LENGTH_MAX,
-            max_map_len=0,
+            max_map_len=map_length_max,
             max_ext_len=0,
         )
     except _UNPACK_ERRORS as error:

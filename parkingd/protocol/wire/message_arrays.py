@@ -9,7 +9,6 @@ from typing import Final
 
 from parkingd.core.cars.plate_list import CHECKSUM_MODULUS
 from parkingd.core.lot.levels import LEVEL_MAX
-from parkingd.core.time.ids import SEQ_MAX
 from parkingd.protocol.values.limits import (
     BEATS_EVERY_MAX,
     CAR_TAGS_MAX,
@@ -21,7 +20,7 @@ from parkingd.protocol.values.limits import (
     HOPS_MAX,
     OPENED_REQUESTS_MAX,
     PAYLOAD_BYTES_MAX,
-    RAW_LENGTH_MAX,
+    REMAINING_MS_MAX,
     REPLICAS_MAX,
     SIGHTINGS_MAX,
     SUSPICIONS_MAX,
@@ -32,7 +31,6 @@ from parkingd.protocol.wire import part_arrays as parts
 from parkingd.protocol.wire.layout import (
     BOOLEAN,
     CODE,
-    GROUP,
     INCARNATION,
     LOT,
     NAME,
@@ -51,17 +49,10 @@ from parkingd.protocol.wire.layout import (
     nested,
     optional,
     pairs,
-    rows,
-    shortened,
     table,
-    text,
 )
 from parkingd.protocol.wire.part_arrays import PORT
 from parkingd.protocol.wire.report_arrays import SLOT, STATE, report_layout
-from parkingd.protocol.wire.sentence_codes import SentenceCode
-
-REMAINING_MS_MAX: Final = 24 * 3600 * 1000
-WARNINGS_MAX: Final = 16
 
 KIND_DELTA: Final = 5
 KIND_PULL_REPLY: Final = 7
@@ -76,9 +67,8 @@ LIST_CHECKSUM: Final = optional(integer(0, CHECKSUM_MODULUS - 1))
 OWNER: Final = checked(parts.owner)
 CONTEXT: Final = checked(parts.context_of, parts.context_fields)
 SHARES: Final = optional(checked(parts.shares))
-WARNINGS: Final = array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened)
-GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
-PASSAGE: Final = optional(checked(parts.passage))
+REMAINING_MS: Final = integer(0, REMAINING_MS_MAX)
+LANE_VALUE: Final = checked(parts.lane_value)
 RUNS: Final = array(parts.run, REPLICAS_MAX)
 GATE: Final = checked(parts.gate)
 SUSPICIONS: Final = table(
@@ -94,12 +84,6 @@ APPROACH: Final = layout(
     is_assumed=BOOLEAN, key=TEXT, denial=CODE, is_recorded=BOOLEAN, closes_ms=optional(MONO_MS),
     tries=SEQ, pause_ms_min=MONO_MS, pause_ms_max=MONO_MS,
 )  # fmt: skip
-SENTENCE_CODE: Final = layout(
-    SentenceCode, 2,
-    sentence=PROSE, code=CODE, plate=text(RAW_LENGTH_MAX), reading=text(RAW_LENGTH_MAX),
-    command=TEXT,
-)  # fmt: skip
-CODES: Final = rows(SENTENCE_CODE, WARNINGS_MAX + 1)
 
 LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     1: layout(
@@ -165,21 +149,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         list_checksum=LIST_CHECKSUM,
     ),
     # The kind 17 is retired.
-    18: layout(
-        messages.EnterAsk, 8,
-        nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=GATE, request=REQUEST,
-        epoch=SEQ, owner=OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
-        seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
-        via=array(checks.name, HOPS_MAX), passage=PASSAGE, age_ms=optional(WALL_MS), by=TEXT,
-        earlier=nested(layout(messages.Earlier, 0, key=TEXT, denial=CODE)),
-        partial=text(RAW_LENGTH_MAX),
-    ),
-    19: layout(
-        messages.EnterAnswer, 10,
-        nonce=NONCE, answer=CODE, reason=CODE, epoch=SEQ, owner=OWNER, incarnation=INCARNATION,
-        free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
-        warnings=WARNINGS, group=GROUP, plate=TEXT, codes=CODES,
-    ),
+    18: previous_release.ENTER_ASK,
+    19: previous_release.ENTER_ANSWER,
     20: layout(
         messages.Unreachable, 3,
         host=TEXT, ports=array(parts.port, 2), is_lasting=BOOLEAN,
@@ -193,21 +164,8 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         age_ms=WALL_MS,
     ),
     22: layout(messages.HandoverAck, 1, nonce=NONCE),
-    23: layout(
-        messages.DelegatedRequest, 7,
-        nonce=NONCE, verb=checked(parts.lane_verb), plate=text(RAW_LENGTH_MAX), gate=GATE_AS_TYPED,
-        request=REQUEST, remaining_ms=integer(0, REMAINING_MS_MAX), wall_ms=WALL_MS,
-        age_ms=WALL_MS, time_ms=optional(WALL_MS), seen=optional(checked(parts.fencing_token)),
-        passage=PASSAGE, by=TEXT, reason=TEXT, read_age_ms=WALL_MS, partial=text(RAW_LENGTH_MAX),
-    ),
-    24: layout(
-        messages.DelegatedAnswer, 2,
-        nonce=NONCE, answer=CODE, plate=TEXT, gate=GATE_AS_TYPED, warnings=WARNINGS,
-        dot=optional(checked(parts.last_dot)), time_ms=optional(WALL_MS), reason=CODE, detail=PROSE,
-        hint=PROSE, epoch=optional(SEQ), owner=optional(OWNER),
-        free=optional(integer(-SEQ_MAX, SEQ_MAX)), fence=optional(checked(parts.fencing_token)),
-        group=GROUP, codes=CODES,
-    ),
+    23: previous_release.DELEGATED_REQUEST,
+    24: previous_release.DELEGATED_ANSWER,
     25: previous_release.REPORT,
     26: layout(messages.DeviceAck, 4, node=NAME, slot=SLOT, incarnation=INCARNATION, version=SEQ),
     27: layout(
@@ -248,6 +206,17 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
     38: report_layout(messages.DeviceReport, STATE),
     39: layout(messages.PastTotalsAsk, 2, nonce=NONCE, query=past_arrays.READ_TOTALS),
     40: layout(messages.PastTotals, 3, nonce=NONCE, page=past_arrays.TOTALS_PAGE, context=CONTEXT),
+    41: layout(
+        messages.EnterAsk, 5,
+        nonce=NONCE, command=LANE_VALUE, epoch=SEQ, owner=OWNER, remaining_ms=REMAINING_MS,
+        wall_ms=optional(WALL_MS), via=array(checks.name, HOPS_MAX),
+    ),
+    42: layout(messages.EnterAnswer, 2, nonce=NONCE, outcome=LANE_VALUE, owner=OWNER),
+    43: layout(
+        messages.DelegatedRequest, 4,
+        nonce=NONCE, command=LANE_VALUE, remaining_ms=REMAINING_MS, wall_ms=WALL_MS,
+    ),
+    44: layout(messages.DelegatedAnswer, 2, nonce=NONCE, outcome=LANE_VALUE),
 }  # fmt: skip
 
 KIND_OF: Final = {it.cls: kind for kind, it in LAYOUTS.items()}

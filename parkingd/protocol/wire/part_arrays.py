@@ -16,6 +16,7 @@ from parkingd.protocol.values.limits import (
     EVENT_BYTES_MAX,
     GATES_MAX,
     INTERVALS_MAX,
+    LANE_VALUE_BYTES_MAX,
     REPLICAS_MAX,
     REVISION_MAX,
 )
@@ -132,18 +133,11 @@ def passage(value: object) -> Passage:
     )
 
 
-def lane_verb(value: object) -> str:
-    """The verb of a request that a node may delegate."""
-    if type(value) is str and value in (
-        "track",
-        "exit",
-        "enter",
-        "back_out",
-        "let_in",
-        "pulse_gate",
-    ):
+def lane_value(value: object) -> bytes:
+    """A packed command or outcome. The car park checks its content."""
+    if type(value) is bytes and len(value) <= LANE_VALUE_BYTES_MAX:
         return value
-    raise checks.malformed("verb")
+    raise checks.malformed("lane value")
 
 
 def gate(value: object) -> int:

@@ -1,13 +1,15 @@
 """Translates to and from the forms of version 0.8.0, which runs beside this version.
 
-THIS MODULE GOES WITH THE NEXT RELEASE, together with every line that names it. The message kind 25
-is then retired.
+THIS MODULE GOES WITH THE NEXT RELEASE, together with every line that names it. The message kinds
+18, 19 and 23 to 25 are then retired.
 
-Version 0.8.0 differs in three ways:
+Version 0.8.0 differs in four ways:
 
-- It sends sentences without codes, and recognises them by their words. So `with_codes` recognises
-  them too, and those sentences must not be reworded while this module exists: the sentences of
-  `api.other_plates`, `device_refusals.certificate_offer` and `damage_repair.INCOMPLETE`.
+- It forwards and delegates requests in forms that name each field. This module declares them, and
+  `carpark.previous_release` translates them.
+- It sends sentences without codes, and recognises them by their words. So these sentences must not
+  be reworded while this module exists: those of `api.other_plates`,
+  `device_refusals.certificate_offer` and `damage_repair.INCOMPLETE`.
 - It sends every kind of report in one flat record, the fields of a camera, as the message kind 25.
   It relays reports in that form too, so a report may come back from it with a shorter text.
 - It reads the entries of a known plate as a timeline, in which they cannot overlap. This module
@@ -36,29 +38,48 @@ from parkingd.core.cars.timeline import FILE_IN_TIMELINE
 from parkingd.core.events.records import Listed
 from parkingd.core.events.terms import group_key
 from parkingd.core.lot.devices import CameraPlace
+from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.lot.levels import level_of
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
+from parkingd.core.time.ids import SEQ_MAX, Dot
+from parkingd.protocol.values.frozen import frozen
+from parkingd.protocol.values.limits import HOPS_MAX, RAW_LENGTH_MAX, REMAINING_MS_MAX
 from parkingd.protocol.values.sent_drivers import SentDrivers
-from parkingd.protocol.wire import checks, messages, sentence_codes
+from parkingd.protocol.wire import checks, messages
+from parkingd.protocol.wire import part_arrays as parts
 from parkingd.protocol.wire.layout import (
     BOOLEAN,
     CODE,
+    GROUP,
+    INCARNATION,
+    NONCE,
     PROSE,
+    REQUEST,
     SEQ,
+    TEXT,
     WALL_MS,
     Fields,
+    Layout,
+    array,
     checked,
+    integer,
     layout,
+    nested,
+    optional,
+    shortened,
+    text,
     within_bytes,
 )
 from parkingd.protocol.wire.messages import (
+    NEW_CAR,
     PORT_MAX,
-    DelegatedAnswer,
-    EnterAnswer,
+    Earlier,
     Message,
+    OldForm,
+    Passage,
     SnapshotAbort,
 )
 from parkingd.protocol.wire.report_arrays import (
@@ -85,29 +106,139 @@ from parkingd.protocol.wire.reports import (
     WaitingDriver,
     WarningReport,
 )
-from parkingd.protocol.wire.sentence_codes import SentenceCode
 
-_LEVEL: Final = 8
+LEVEL: Final = 8
+
+# --- forwarding and delegation -----------------------------------------------------------------
+
+WARNINGS_MAX: Final = 16
+
+
+@frozen
+class OldEnterAsk(OldForm):
+    """The form of `EnterAsk` in the previous release."""
+
+    nonce: int
+    plate: str
+    gate: int
+    request: bytes
+    epoch: int
+    owner: str
+    remaining_ms: int
+    seen: FencingToken | None = None
+    wall_ms: int | None = None
+    via: tuple[str, ...] = ()
+    passage: Passage | None = None
+    age_ms: int | None = None
+    by: str = ""
+    earlier: Earlier = NEW_CAR
+    partial: str = ""
+
+
+@frozen
+class OldEnterAnswer(OldForm):
+    """The form of `EnterAnswer` in the previous release."""
+
+    nonce: int
+    answer: str
+    reason: str
+    epoch: int
+    owner: str
+    incarnation: int
+    free: int
+    detail: str = ""
+    hint: str = ""
+    warnings: tuple[str, ...] = ()
+    group: str = ""
+    plate: str = ""
+
+
+@frozen
+class OldDelegatedRequest(OldForm):
+    """The form of `DelegatedRequest` in the previous release."""
+
+    nonce: int
+    verb: str
+    plate: str
+    gate: int
+    request: bytes
+    remaining_ms: int
+    wall_ms: int
+    age_ms: int = 0
+    time_ms: int | None = None
+    seen: FencingToken | None = None
+    passage: Passage | None = None
+    by: str = ""
+    reason: str = ""
+    read_age_ms: int = 0
+    partial: str = ""
+
+
+@frozen
+class OldDelegatedAnswer(OldForm):
+    """The form of `DelegatedAnswer` in the previous release."""
+
+    nonce: int
+    answer: str
+    plate: str = ""
+    gate: int = 0
+    warnings: tuple[str, ...] = ()
+    dot: Dot | None = None
+    time_ms: int | None = None
+    reason: str = ""
+    detail: str = ""
+    hint: str = ""
+    epoch: int | None = None
+    owner: str | None = None
+    free: int | None = None
+    fence: FencingToken | None = None
+    group: str = ""
+
+
+def _lane_verb(value: object) -> str:
+    if value in ("track", "exit", "enter", "back_out", "let_in", "pulse_gate"):
+        return str(value)
+    raise checks.malformed("verb")
+
+
+_GATE: Final = checked(parts.gate)
+_GATE_AS_TYPED: Final = integer(0, 2**31 - 1)
+_OWNER: Final = checked(parts.owner)
+_PASSAGE: Final = optional(checked(parts.passage))
+_WARNINGS: Final = array(lambda item: checks.text(item, "warning"), WARNINGS_MAX, shortened)
+
+ENTER_ASK: Final[Layout[Message]] = layout(
+    OldEnterAsk, 8,
+    nonce=NONCE, plate=text(RAW_LENGTH_MAX), gate=_GATE, request=REQUEST,
+    epoch=SEQ, owner=_OWNER, remaining_ms=integer(0, REMAINING_MS_MAX),
+    seen=optional(checked(parts.fencing_token)), wall_ms=optional(WALL_MS),
+    via=array(checks.name, HOPS_MAX), passage=_PASSAGE, age_ms=optional(WALL_MS), by=TEXT,
+    earlier=nested(layout(messages.Earlier, 0, key=TEXT, denial=CODE)),
+    partial=text(RAW_LENGTH_MAX),
+)  # fmt: skip
+ENTER_ANSWER: Final[Layout[Message]] = layout(
+    OldEnterAnswer, 10,
+    nonce=NONCE, answer=CODE, reason=CODE, epoch=SEQ, owner=_OWNER, incarnation=INCARNATION,
+    free=integer(-SEQ_MAX, SEQ_MAX), detail=PROSE, hint=PROSE,
+    warnings=_WARNINGS, group=GROUP, plate=TEXT,
+)  # fmt: skip
+DELEGATED_REQUEST: Final[Layout[Message]] = layout(
+    OldDelegatedRequest, 7,
+    nonce=NONCE, verb=checked(_lane_verb), plate=text(RAW_LENGTH_MAX), gate=_GATE_AS_TYPED,
+    request=REQUEST, remaining_ms=integer(0, REMAINING_MS_MAX), wall_ms=WALL_MS,
+    age_ms=WALL_MS, time_ms=optional(WALL_MS), seen=optional(checked(parts.fencing_token)),
+    passage=_PASSAGE, by=TEXT, reason=TEXT, read_age_ms=WALL_MS, partial=text(RAW_LENGTH_MAX),
+)  # fmt: skip
+DELEGATED_ANSWER: Final[Layout[Message]] = layout(
+    OldDelegatedAnswer, 2,
+    nonce=NONCE, answer=CODE, plate=TEXT, gate=_GATE_AS_TYPED, warnings=_WARNINGS,
+    dot=optional(checked(parts.last_dot)), time_ms=optional(WALL_MS), reason=CODE, detail=PROSE,
+    hint=PROSE, epoch=optional(SEQ), owner=optional(_OWNER),
+    free=optional(integer(-SEQ_MAX, SEQ_MAX)), fence=optional(checked(parts.fencing_token)),
+    group=GROUP,
+)  # fmt: skip
 
 # --- sentences ---------------------------------------------------------------------------------
-
-_PLATE: Final = r"(?P<plate>\S{1,64})"
-_READING: Final = r"(?P<reading>\S{1,64})"
-_PERMIT: Final = r"the permit .* is in use: \S+ is inside"
-_SENTENCES: Final = {
-    sentence_codes.SAME_HOLDER: (
-        f"counted as the same car as {_PLATE}, which has the same holder as {_READING}"
-    ),
-    sentence_codes.SAME_CAR: f"counted as the same car as {_PLATE}",
-    sentence_codes.JUST_READ: f"{_PLATE} was just read at this gate",
-    sentence_codes.LEFT_AS: "if it left as [^,]*, `(?P<command>[^`]*)`",
-    sentence_codes.COUNTED_AS: f"{_READING} counts as the listed plate {_PLATE}",
-    sentence_codes.LIKE_DENIED: f"{_READING} is like the denied plate",
-    sentence_codes.LIKE_LISTED: f"{_READING} is like the listed plate",
-    sentence_codes.VISITOR_OF_PERMIT: f"{_PERMIT}; admitted as a visitor",
-    sentence_codes.PERMIT_IN_USE: _PERMIT,
-}
-"""How the sentence of each code begins. The first match counts."""
 
 _INCOMPLETE: Final = "its record is incomplete"
 _CERTIFICATE: Final = re.compile(r'port ([0-9]{1,5}) has fingerprint = "([0-9a-f]{64})"$')
@@ -115,26 +246,9 @@ _CERTIFICATE: Final = re.compile(r'port ([0-9]{1,5}) has fingerprint = "([0-9a-f
 
 def with_codes(message: Message) -> Message:
     """A received message, with the codes of its sentences if it has come without them."""
-    match message:
-        case EnterAnswer(codes=()):
-            return replace(message, codes=_codes(message.hint, *message.warnings))
-        case DelegatedAnswer(codes=()):
-            return message._replace(codes=_codes(message.hint, *message.warnings))
-        case SnapshotAbort() if message.reason == _INCOMPLETE:
-            return replace(message, is_incomplete=True)
-        case _:
-            return message
-
-
-def _codes(*sentences: str) -> tuple[SentenceCode, ...]:
-    return tuple(filter(None, (_code(it) for it in sentences if it)))
-
-
-def _code(sentence: str) -> SentenceCode | None:
-    for code, pattern in _SENTENCES.items():
-        if found := re.match(pattern, sentence):
-            return SentenceCode(sentence, code, **found.groupdict())
-    return None
+    if isinstance(message, SnapshotAbort) and message.reason == _INCOMPLETE:
+        return replace(message, is_incomplete=True)
+    return message
 
 
 # --- reports -----------------------------------------------------------------------------------
@@ -153,7 +267,7 @@ class DeviceReport(messages.DeviceReport):
 
 def report_for(level: int, report: messages.DeviceReport) -> messages.DeviceReport:
     """The report in a form that a member of this level reads."""
-    return DeviceReport(*report) if level <= _LEVEL else report
+    return DeviceReport(*report) if level <= LEVEL else report
 
 
 def without_machine_texts(state: State) -> State:
@@ -346,8 +460,8 @@ class OldMembers(NamedTuple):
         """``running`` has the level in the hello of each running member, which is newer than the
         record. None: there is no such member."""
         roster = metadata.names.keys() - metadata.released
-        recorded = {metadata.name_of(it) for it in roster if level_of(metadata, it) <= _LEVEL}
-        names = recorded - {own_name, *running} | {it for it in running if running[it] <= _LEVEL}
+        recorded = {metadata.name_of(it) for it in roster if level_of(metadata, it) <= LEVEL}
+        names = recorded - {own_name, *running} | {it for it in running if running[it] <= LEVEL}
         return cls(tuple(sorted(names))) if names else None
 
     @property

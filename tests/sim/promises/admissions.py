@@ -8,7 +8,12 @@
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from parkingd.carpark.api.outcomes import Decision
+from parkingd.carpark.api.outcomes import Change, Decision
+from parkingd.carpark.calls.lane_codec import (
+    LaneCommand,
+    unpack_command_untrusted,
+    unpack_outcome_untrusted,
+)
 from parkingd.core.events.kinds import (
     FLAG_IMPORTED,
     FLAG_MERGED,
@@ -21,6 +26,7 @@ from parkingd.core.events.kinds import (
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.effects import Send
+from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import (
     Address,
     DelegatedAnswer,
@@ -58,7 +64,7 @@ class AdmissionChecker:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._forwarded: dict[tuple[int, int, int], EnterAsk | DelegatedRequest] = {}
+        self._forwarded: dict[tuple[int, int, int], LaneCommand] = {}
         """(machine, process, nonce) -> the request that it forwarded to another node."""
         self._answered: set[tuple[int, int, bytes]] = set()
         """(machine, process, request) for which another node has replied *admitted*."""
@@ -78,22 +84,28 @@ class AdmissionChecker:
         """Check a request that is forwarded or delegated, or the reply to it."""
         message, own = effect.message, (machine.index, machine.process)
         if isinstance(message, EnterAsk | DelegatedRequest):
-            self._forwarded[(*own, message.nonce)] = message
+            command = unpack_command_untrusted(message.command, 0)
+            assert command is not None, f"no node can read {message}"
+            self._forwarded[(*own, message.nonce)] = command
             if isinstance(message, EnterAsk) and len(message.via) > 1:
-                self._relayed.add((*own, message.request))
+                self._relayed.add((*own, command.request))
         if not isinstance(message, EnterAnswer | DelegatedAnswer):
             return
         asker = self._asker(effect.to, message.nonce)
         ask = self._forwarded[(*asker, message.nonce)]
-        if isinstance(message, DelegatedAnswer) and message.dot is not None:
-            self._cluster.checkers.acknowledge(machine, message.dot)
-            self._delegated[(*asker, message.dot)] = self._on_own_disk(machine, message.dot)
-        elif message.reason == "ok":
-            if (*own, ask.request) not in self._answered:
-                self._acknowledge(machine, ask.request)
-            self._answered.add((*asker, ask.request))
-        elif message.reason == "already_inside" and (*own, ask.request) not in self._relayed:
-            self._check_denied(machine, ask.request, ask.plate)
+        outcome = unpack_outcome_untrusted(message.outcome, ask)
+        assert outcome is not None, f"no node can read {message}"
+        if isinstance(outcome, Decision):
+            if outcome.reason == "ok":
+                if (*own, ask.request) not in self._answered:
+                    self._acknowledge(machine, ask.request)
+                self._answered.add((*asker, ask.request))
+            elif outcome.reason == "already_inside" and (*own, ask.request) not in self._relayed:
+                self._check_denied(machine, ask.request, ask.plate)
+        elif not isinstance(outcome, Failure):
+            for dot in outcome.created if isinstance(outcome, Change) else (outcome.dot,):
+                self._cluster.checkers.acknowledge(machine, dot)
+                self._delegated[(*asker, dot)] = self._on_own_disk(machine, dot)
 
     def acknowledgement(self, machine: Machine, dot: Dot) -> Acknowledged:
         """The disk that must keep a reading which this machine has confirmed: its own, or that of

@@ -34,18 +34,19 @@ from parkingd.protocol.values.limits import (
     HELLO_PEERS_MAX,
     HOPS_MAX,
     NAME_LENGTH_MAX,
+    REMAINING_MS_MAX,
     SPACES_MAX,
     TEXT_LENGTH_MAX,
 )
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.sent_drivers import SentDrivers
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire import previous_release as old
 from parkingd.protocol.wire import reports
 from parkingd.protocol.wire.checks import INCARNATION_MAX, NONCE_MAX, TIME_MAX, WALL_MS_MAX
 from parkingd.protocol.wire.codec import pack_rows
 from parkingd.protocol.wire.event_arrays import KIND_MAX, LAYOUTS
-from parkingd.protocol.wire.message_arrays import REMAINING_MS_MAX, WARNINGS_MAX
-from parkingd.protocol.wire.sentence_codes import SentenceCode
+from parkingd.protocol.wire.previous_release import WARNINGS_MAX
 
 NAME_LETTERS = string.ascii_letters + string.digits
 
@@ -377,7 +378,7 @@ states: st.SearchStrategy[reports.State] = st.one_of(
         every_field(SentDrivers, up_to(3, st.tuples(numbers, walls))),
     ),
 )
-sentence_codes = up_to(3, every_field(SentenceCode, texts, codes, codes, codes, texts))
+lane_values = st.binary(max_size=200)
 
 messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.Hello: every_field(
@@ -505,6 +506,21 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
     msg.EnterAsk: every_field(
         msg.EnterAsk,
         nonces,
+        lane_values,
+        numbers,
+        owners,
+        below(REMAINING_MS_MAX),
+        optional_walls,
+        up_to(HOPS_MAX, names),
+    ),
+    msg.EnterAnswer: every_field(msg.EnterAnswer, nonces, lane_values, owners),
+    msg.DelegatedRequest: every_field(
+        msg.DelegatedRequest, nonces, lane_values, below(REMAINING_MS_MAX), walls
+    ),
+    msg.DelegatedAnswer: every_field(msg.DelegatedAnswer, nonces, lane_values),
+    old.OldEnterAsk: every_field(
+        old.OldEnterAsk,
+        nonces,
         st.text(max_size=64),
         upwards(GATES_MAX),
         ids16,
@@ -520,8 +536,8 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         every_field(msg.Earlier, texts, names),
         st.text(max_size=64),
     ),
-    msg.DelegatedRequest: every_field(
-        msg.DelegatedRequest,
+    old.OldDelegatedRequest: every_field(
+        old.OldDelegatedRequest,
         nonces,
         st.sampled_from(("track", "exit", "enter", "back_out", "let_in", "pulse_gate")),
         st.text(max_size=64),
@@ -538,8 +554,8 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         walls,
         st.text(max_size=64),
     ),
-    msg.DelegatedAnswer: every_field(
-        msg.DelegatedAnswer,
+    old.OldDelegatedAnswer: every_field(
+        old.OldDelegatedAnswer,
         nonces,
         codes,
         texts,
@@ -555,10 +571,9 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.none() | free_spaces,
         fences,
         st.text(max_size=GROUP_LENGTH_MAX),
-        sentence_codes,
     ),
-    msg.EnterAnswer: every_field(
-        msg.EnterAnswer,
+    old.OldEnterAnswer: every_field(
+        old.OldEnterAnswer,
         nonces,
         codes,
         codes,
@@ -571,7 +586,6 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.lists(texts, max_size=3).map(tuple),
         st.text(max_size=GROUP_LENGTH_MAX),
         texts,
-        sentence_codes,
     ),
     msg.Goodbye: every_field(msg.Goodbye, numbers),
     msg.Delta: every_field(msg.Delta, runs),

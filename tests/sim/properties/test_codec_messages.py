@@ -68,7 +68,9 @@ def accepted_or_refused(frame: bytes) -> None:
 
 def test_every_message_class_has_a_unique_kind_and_a_strategy() -> None:
     current = set(KIND_OF) - {previous_release.DeviceReport}
-    assert current == set(get_args(msg.Message)) == set(messages)
+    old_forms = {it for it in current if issubclass(it, msg.OldForm)}
+    assert current == set(messages)
+    assert current - old_forms == set(get_args(msg.Message)) - {msg.OldForm}
     assert len(set(KIND_OF.values())) == len(KIND_OF)
 
 
@@ -140,7 +142,7 @@ def count(message: msg.Message) -> int:
 
 
 @given(any_message)
-@example(msg.EnterAsk(0, "", 1, bytes(16), 0, "", 0, None, wall_ms=None))
+@example(msg.EnterAsk(0, b"", 0, "", 0, wall_ms=None))
 def test_fields_that_a_newer_node_appended_are_ignored(message: msg.Message) -> None:
     envelope = msgpack.unpackb(framed(message))
     fields, later = envelope[6], LATER.get(type(message), ())

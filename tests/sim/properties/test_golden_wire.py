@@ -24,6 +24,7 @@ from tests.sim.properties.wire_samples import (
     EFFECT,
     LATER,
     LATER_BODIES,
+    MESSAGE_CLASSES,
     MESSAGES,
     OTHER,
     PLAIN_STAY,
@@ -81,7 +82,7 @@ def current_lines() -> dict[str, bytes]:
 
 
 def test_every_kind_has_a_golden_line() -> None:
-    assert {type(message) for message in MESSAGES} == set(get_args(msg.Message))
+    assert {type(message) for message in MESSAGES} == set(MESSAGE_CLASSES)
     assert {type(body) for body in BODIES} == set(get_args(ev.Body))
     assert {*map(type, STATES), reports.UnknownState} == set(get_args(reports.State))
     assert set(current_lines()) <= set(golden_lines())

@@ -15,6 +15,7 @@ from parkingd.core.events import kinds as ev
 from parkingd.errors import WireError
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire import messages as msg
+from parkingd.protocol.wire.previous_release import OldEnterAsk
 from tests.sim.properties.strategies import pack_record
 from tests.sim.properties.wire_samples import (
     BODIES,
@@ -22,6 +23,7 @@ from tests.sim.properties.wire_samples import (
     EFFECT,
     LATER,
     LATER_BODIES,
+    MESSAGE_CLASSES,
     MESSAGES,
     PLAIN_STAY,
     REPLICA,
@@ -60,13 +62,13 @@ def decoded(frame: bytes) -> msg.Message:
     return codec.decode_untrusted(frame, cluster="default").message
 
 
-@pytest.mark.parametrize("kind", get_args(msg.Message), ids=lambda kind: kind.__name__)
+@pytest.mark.parametrize("kind", MESSAGE_CLASSES, ids=lambda kind: kind.__name__)
 def test_a_message_with_an_extra_field_is_read(kind: type) -> None:
     message = FULL_MESSAGES[kind]
     assert decoded(longer(frame_of(message), 6)) == message
 
 
-@pytest.mark.parametrize("kind", get_args(msg.Message), ids=lambda kind: kind.__name__)
+@pytest.mark.parametrize("kind", MESSAGE_CLASSES, ids=lambda kind: kind.__name__)
 def test_every_field_of_a_message_has_a_golden_frame_and_is_validated(kind: type) -> None:
     assert field_count(FULL_MESSAGES[kind]) == len(signature(kind).parameters)
     for place in range(field_count(FULL_MESSAGES[kind])):
@@ -88,7 +90,7 @@ PARTS: tuple[tuple[type, Sequence[int]], ...] = (
     (msg.Delta, (0, 0)),
     (msg.PullReply, (2, 0)),
     (msg.SnapshotChunk, (2,)),
-    (msg.EnterAsk, (7,)),
+    (OldEnterAsk, (7,)),
 )
 """Arrays within messages: an address, a suspicion, runs, the parts of a chunk, a fence."""
 

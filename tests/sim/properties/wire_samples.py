@@ -11,7 +11,11 @@ from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.sent_drivers import SentDrivers
 from parkingd.protocol.wire import codec, reports
 from parkingd.protocol.wire import messages as msg
-from parkingd.protocol.wire.sentence_codes import SentenceCode
+from parkingd.protocol.wire import previous_release as old
+from parkingd.protocol.wire.message_arrays import KIND_OF
+
+MESSAGE_CLASSES = [it for it in KIND_OF if it is not old.DeviceReport]
+"""That form cuts long texts, and has tests of its own."""
 
 REPLICA = 0x1122334455667788
 OTHER = 0x99AABBCCDDEEFF00
@@ -57,7 +61,6 @@ STATES: tuple[reports.State, ...] = (
     ),
 )
 """The content of a report of each kind."""
-CODES = (SentenceCode("a hint", "left_as", "AB12", "A812", "a command"),)
 MESSAGES: tuple[msg.Message, ...] = (
     msg.Hello(
         True,
@@ -113,12 +116,16 @@ MESSAGES: tuple[msg.Message, ...] = (
     msg.RootQuery(14),
     msg.Unreachable("10.0.0.2", (7744, 7745), True),
     msg.RootAnswer(14, CHECKSUM, CONTEXT),
-    msg.EnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
-    msg.EnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
-    msg.DelegatedRequest(
+    msg.EnterAsk(15, b"a command", 4, "hoek", 4_900, WALL_MS, ("larry", "gary")),
+    msg.EnterAnswer(15, b"an outcome", "hoek"),
+    msg.DelegatedRequest(16, b"a command", 4_900, WALL_MS),
+    msg.DelegatedAnswer(16, b"an outcome"),
+    old.OldEnterAsk(15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary")),
+    old.OldEnterAnswer(15, "denied", "full", 4, "hoek", WALL_MS, -1, "", "", ("repeated",)),
+    old.OldDelegatedRequest(
         16, "exit", "mü-kr 1", 3, CAUSE, 4_900, WALL_MS, 20, WALL_MS, FencingToken(6, OTHER, "gary")
     ),
-    msg.DelegatedAnswer(
+    old.OldDelegatedAnswer(
         16,
         "enter",
         "MÜKR1",
@@ -162,33 +169,29 @@ LATER: dict[str, msg.Message] = {
     "message/Heartbeat/every": msg.Heartbeat(
         4_001, 300, WALL_MS, 2, False, (), ((1, 4),), (), False, 10, ("hoek", "larry"), 7
     ),
-    "message/EnterAsk/earlier": msg.EnterAsk(
+    "message/OldEnterAsk/earlier": old.OldEnterAsk(
         15, "AB13", 3, CAUSE, 4, "hoek", 4_900, earlier=msg.Earlier("AB12", "full")
     ),
-    "message/EnterAsk/partial": msg.EnterAsk(
+    "message/OldEnterAsk/partial": old.OldEnterAsk(
         15, "NOPLATE", 3, CAUSE, 4, "hoek", 4_900, partial="AB1?"
     ),
-    "message/DelegatedRequest/partial": msg.DelegatedRequest(
+    "message/OldDelegatedRequest/partial": old.OldDelegatedRequest(
         16, "enter", "NOPLATE", 3, CAUSE, 4_900, WALL_MS, partial="AB1?"
     ),
     **{
         f"message/DeviceReport/{type(it).__name__}": msg.DeviceReport("gary", REPLICA, 3, 8, 5, it)
         for it in STATES
     },
-    "message/EnterAnswer/codes": msg.EnterAnswer(
-        15, "denied", "already_inside", 4, "hoek", WALL_MS, 7, hint="a hint", codes=CODES
-    ),
-    "message/DelegatedAnswer/codes": msg.DelegatedAnswer(16, "enter", hint="a hint", codes=CODES),
     "message/SnapshotAbort/incomplete": msg.SnapshotAbort(13, "gone", is_incomplete=True),
     "message/ApproachSeen/announced": msg.ApproachSeen(
         msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5), 8, WALL_MS, announced="north"
     ),
     "message/Handover/age": msg.Handover(16, LOT, b"records", (), WALL_MS, TIME, 40),
     "message/Refused/held": msg.Refused("fenced", f"{REPLICA:016x}", CONTEXT),
-    "message/EnterAsk/wall": msg.EnterAsk(
+    "message/OldEnterAsk/wall": old.OldEnterAsk(
         15, "mü-kr 1", 3, CAUSE, 4, "hoek", 4_900, FencingToken(6, OTHER, "gary"), WALL_MS
     ),
-    "message/EnterAnswer/group": msg.EnterAnswer(
+    "message/OldEnterAnswer/group": old.OldEnterAnswer(
         15, "admitted", "ok", 4, "hoek", WALL_MS, 7, "", "", (), "season"
     ),
     "message/Hello/level": msg.Hello(
@@ -235,27 +238,27 @@ LATER: dict[str, msg.Message] = {
         4_001, 300, WALL_MS, is_clock_wrong=True, correction_s=-3_600
     ),
     "message/Heartbeat/unreached": msg.Heartbeat(4_001, 300, WALL_MS, unreached=("hoek",)),
-    "message/EnterAsk/via": msg.EnterAsk(
+    "message/OldEnterAsk/via": old.OldEnterAsk(
         15, "AB12", 3, CAUSE, 4, "hoek", 4_900, None, WALL_MS, ("larry", "gary")
     ),
-    "message/EnterAsk/passage": msg.EnterAsk(
+    "message/OldEnterAsk/passage": old.OldEnterAsk(
         15, "AB12", 3, CAUSE, 4, "hoek", 4_900, passage=msg.Passage(CHECKSUM, 7)
     ),
-    "message/EnterAsk/age": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, age_ms=250),
-    "message/EnterAnswer/plate": msg.EnterAnswer(
+    "message/OldEnterAsk/age": old.OldEnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, age_ms=250),
+    "message/OldEnterAnswer/plate": old.OldEnterAnswer(
         15, "admitted", "ok", 4, "hoek", WALL_MS, 7, plate="AB12"
     ),
-    "message/DelegatedRequest/passage": msg.DelegatedRequest(
+    "message/OldDelegatedRequest/passage": old.OldDelegatedRequest(
         16, "back_out", "AB12", 3, CAUSE, 4_900, WALL_MS, passage=msg.Passage(CHECKSUM)
     ),
-    "message/EnterAsk/by": msg.EnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, by="north"),
-    "message/DelegatedRequest/by": msg.DelegatedRequest(
+    "message/OldEnterAsk/by": old.OldEnterAsk(15, "AB12", 3, CAUSE, 4, "hoek", 4_900, by="north"),
+    "message/OldDelegatedRequest/by": old.OldDelegatedRequest(
         16, "track", "AB12", 3, CAUSE, 4_900, WALL_MS, by="north"
     ),
-    "message/DelegatedRequest/reason": msg.DelegatedRequest(
+    "message/OldDelegatedRequest/reason": old.OldDelegatedRequest(
         16, "let_in", "AB12", 3, CAUSE, 4_900, WALL_MS, by="anna", reason="ticket seen"
     ),
-    "message/DelegatedRequest/read_age": msg.DelegatedRequest(
+    "message/OldDelegatedRequest/read_age": old.OldDelegatedRequest(
         16, "enter", "AB12", 3, CAUSE, 4_900, WALL_MS, read_age_ms=100
     ),
     "message/Hello/unconfirmed": msg.Hello(

@@ -1,7 +1,8 @@
-"""Reports and sentences cross between this version and the previous release, in both directions.
-This file goes with `parkingd.protocol.wire.previous_release`."""
+"""Requests, reports and sentences cross between this version and the previous release, in both
+directions. This file goes with `parkingd.protocol.wire.previous_release`."""
 
 import json
+import resource
 import ssl
 
 import pytest
@@ -47,6 +48,33 @@ def test_no_lane_gets_another_plate_from_an_owner_of_the_other_version(nodes):
         assert decision["owner"] == owner
         assert decision["hint"] == "another car of the permit is inside"
         assert "FIRST1" not in json.dumps(decision)
+
+
+def test_an_owner_of_the_other_version_admits_a_car_under_its_own_fence(nodes):
+    old, new = nodes
+    until(lambda: gates_by_owner(new).keys() == {"old", "new"}, "each node serves a gate")
+    new.wait_for("balanced")
+    gate_of = gates_by_owner(new)
+    for node, owner, plates in ((old, new, ("A1", "BB22")), (new, old, ("CCC333", "DDDD4444"))):
+        own = owner.read("enter", plates[0], gate_of[owner.name])
+        forwarded = node.read("enter", plates[1].lower(), gate_of[owner.name])
+        assert (forwarded["plate"], forwarded["fence"]) == (plates[1], own["fence"])
+
+
+@pytest.mark.parametrize("failing", ["old", "new"])
+def test_a_member_of_the_other_version_performs_the_requests_of_a_failing_disk(nodes, failing):
+    node, member = nodes if failing == "old" else reversed(nodes)
+    resource.prlimit(node.process.pid, resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+    assert node.read("track", "A1", 1)["plate"] == "A1"
+    assert node.read("exit", "A1", 2)["matched"] == "exact"
+    assert node.read("enter", "BB22", 3, "--timeout", 30)["decision"] == "admitted"
+    assert node.read("let-in", "CCC333", 4, "--reason", "guest")["created"]
+    node.read("track", "DDDD4444", 1)
+    node.read("back-out", "DDDD4444", 1)
+    assert {it["plate"] for it in member.read("vehicles")["items"]} == {"BB22", "CCC333"}
+    assert node.read("status")["counters"]["requests_delegated"] >= 6
+    for each in nodes:
+        assert not [it for it in each.read("status")["counters"] if it.startswith("refused_")]
 
 
 def test_reports_reach_the_other_version_which_also_relays_them(cluster, nodes, tmp_path):

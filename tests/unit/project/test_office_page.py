@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator, Mapping
 from string import Formatter
 
+from parkingd.carpark.api.other_plates import JUST_READ
 from parkingd.core.lot.device_tables import MODBUS
 from parkingd.core.lot.registers import ADDRESS, RULES
 from parkingd.core.lot.relay_tables import BARRIER_KEYS, LAMP_KINDS
@@ -15,7 +16,6 @@ from parkingd.formats.lists.sheets.rows import HIDDEN, STRUCK
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.wire.previous_release import UPGRADE_FIRST
-from parkingd.protocol.wire.sentence_codes import JUST_READ
 from tests import ROOT
 
 STATIC = ROOT / "parkingd/web/office/static"

@@ -3,7 +3,6 @@
 import msgpack
 import pytest
 
-from parkingd.carpark.api import other_plates
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.levels import LEVEL, LEVEL_MIN
 from parkingd.protocol.api.device_refusals import certificate_offer
@@ -11,9 +10,7 @@ from parkingd.protocol.replication.damage_repair import INCOMPLETE
 from parkingd.protocol.values.sent_drivers import SentDrivers
 from parkingd.protocol.wire import codec, previous_release
 from parkingd.protocol.wire.messages import (
-    DelegatedAnswer,
     DeviceReport,
-    EnterAnswer,
     Message,
     SnapshotAbort,
 )
@@ -31,7 +28,6 @@ from parkingd.protocol.wire.reports import (
     WaitingDriver,
     WarningReport,
 )
-from tests.support.plate_sentences import SENTENCES
 
 GOLDEN = [
     (
@@ -170,14 +166,6 @@ def test_a_certificate_is_recognised_by_its_sentence(failure: str) -> None:
         received(flat(EndpointState("gates.1.barrier", detail=detail))).state.certificate
         == certificate
     )
-
-
-@pytest.mark.parametrize("sentence", SENTENCES)
-def test_a_sentence_without_its_code_is_recognised(sentence: str) -> None:
-    codes = other_plates.codes_of([sentence])
-    for texts in ({"hint": sentence}, {"warnings": ("repeated", sentence)}):
-        assert received(EnterAnswer(1, "denied", "full", 1, "a", 1, 0, **texts)).codes == codes
-        assert received(DelegatedAnswer(1, "enter", **texts)).codes == codes
 
 
 def test_the_refusal_of_an_incomplete_node_is_recognised_by_its_sentence() -> None:

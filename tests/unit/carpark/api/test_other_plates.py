@@ -5,10 +5,9 @@ import pytest
 from parkingd.carpark.api import other_plates as said
 from parkingd.carpark.api.commands import AskToEnter
 from parkingd.carpark.api.outcomes import Decision
-from parkingd.carpark.routing.delegated_forms import answer_of, outcome_of
+from parkingd.carpark.calls.lane_codec import pack_outcome, unpack_outcome_untrusted
 from parkingd.core.events.terms import Terms
 from parkingd.core.remarks import Coded
-from parkingd.protocol.wire import previous_release
 from tests.support.plate_sentences import OTHER, OWN, SENTENCES
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.watching import serves
@@ -18,9 +17,7 @@ from tests.support.watching import serves
 def test_a_delegated_answer_keeps_the_code_by_which_a_plate_is_withheld(sentence, for_lanes):
     warnings = ("repeated", sentence)
     decision = Decision("denied", "full", OWN, 1, 1, "a", 0, None, warnings, sentence)
-    answer = answer_of(1, decision)
-    plain = answer._replace(hint=sentence[:], warnings=tuple(it[:] for it in warnings))
-    arrived = outcome_of(plain, AskToEnter(OWN, 1, None))
+    arrived = unpack_outcome_untrusted(pack_outcome(decision), AskToEnter(OWN, 1, None))
     assert said.withhold(arrived.hint) == for_lanes
     assert list(map(said.withhold, arrived.warnings)) == ["repeated", for_lanes]
 
@@ -31,8 +28,14 @@ def test_only_a_warning_about_a_substitute_plate_gives_a_near_match() -> None:
     assert said.near_match_in(SENTENCES.keys() - substitutes) is None
 
 
-def test_a_sentence_that_names_no_other_plate_sends_no_code() -> None:
-    assert said.codes_of([Coded("the lot is closed at every gate", "all_gates_closed")]) == ()
+def test_a_sentence_that_names_no_other_plate_is_not_withheld() -> None:
+    sentence = Coded("the lot is closed at every gate", "all_gates_closed")
+    assert said.withhold(sentence) is sentence
+
+
+def test_a_sentence_of_another_node_may_have_other_values() -> None:
+    sentence = Coded(f"{OWN} is like {OTHER}", said.LIKE_LISTED, later=1)
+    assert said.withhold(sentence) == " is like a listed plate"
 
 
 def test_a_visitor_of_a_full_group_keeps_the_reason() -> None:
@@ -44,8 +47,7 @@ def test_a_visitor_of_a_full_group_keeps_the_reason() -> None:
 
 
 @pytest.mark.parametrize("admit", ["known", "all"], ids=["hint", "warning"])
-def test_the_owner_of_a_gate_sends_the_code_beside_the_sentence(monkeypatch, admit) -> None:
-    monkeypatch.setattr(previous_release, "with_codes", lambda message: message)
+def test_the_owner_of_a_gate_sends_the_code_beside_the_sentence(admit) -> None:
     a, b = lot_with("a", "b", admit=admit)
     for plate in ("FIRST1", "OTHER22"):
         put(a, plate, Terms(permit="P1"))

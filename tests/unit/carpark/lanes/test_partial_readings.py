@@ -16,6 +16,7 @@ from parkingd.core.plates.normalization import REGION_MARK, is_unreadable, parti
 from parkingd.protocol.wire.messages import DelegatedRequest, EnterAsk, Passage
 from tests.support.ruled_lots import enter, lot_with, put, seen_by_a_lane
 from tests.support.watching import serves
+from tests.unit.carpark.calls.lane_values import asked
 from tests.unit.carpark.lanes.site import IN, OUT, Site
 
 pytestmark = pytest.mark.slow
@@ -124,7 +125,7 @@ def test_a_node_that_ignores_the_partial_reading_gets_an_unreadable_plate(messag
     handle = b.submit(AskToEnter("AB1?30", gate, bytes(16), view=CameraView(IN)))
     a.stage.pass_ms(4_000)
     assert b.answer(handle).plate == "AB1230"
-    assert {it.plate for it in b.has_sent(message)} == {"NOPLATE"}
+    assert {asked(it).plate for it in b.has_sent(message)} == {"NOPLATE"}
 
 
 def test_forget_erases_the_partial_readings_that_counted_as_the_plate() -> None:

@@ -15,13 +15,13 @@ from parkingd.carpark.api.commands import (
     Track,
 )
 from parkingd.carpark.api.list_arguments import ListRow
+from parkingd.carpark.api.other_plates import JUST_READ, SAME_CAR
 from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit
 from parkingd.carpark.api.reading_warnings import WARNING_READ_AGAIN
 from parkingd.core.lot.registers import NEAR_MATCH
 from parkingd.core.remarks import code_of
 from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire.messages import Passage
-from parkingd.protocol.wire.sentence_codes import JUST_READ, SAME_CAR
 
 PLATES = ("KA10", "KA1O", "KA18", "MTX42", "UNREADABLE")
 

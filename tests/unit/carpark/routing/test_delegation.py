@@ -13,13 +13,14 @@ from parkingd.carpark.api.commands import (
     Track,
 )
 from parkingd.carpark.api.outcomes import Change, Decision, Entry, Exit, Lot
-from parkingd.carpark.routing.delegated_forms import request_of
+from parkingd.carpark.routing.delegation import request_of
 from parkingd.protocol.api.facts import StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.wire.messages import DelegatedAnswer, DelegatedRequest, EnterAsk, Heartbeat
 from tests.support.scripted import Box, Stage, decoded
 from tests.support.watching import REQUEST, serves, wait_until, warns
+from tests.unit.carpark.calls.lane_values import outcomes_sent
 from tests.unit.carpark.lanes.relay import lane
 
 OTHER = b"o" * 16
@@ -142,7 +143,7 @@ def test_a_member_drops_the_enter_of_a_client_that_has_given_up(stage: Stage) ->
     request = request_of(1, AskToEnter("KA1", gate, REQUEST), a.now.mono_ms + 5_000, a.now)
     b.receive(a.sender(a.address), request)
     stage.pass_ms(5_000)
-    assert [answer.reason for answer in b.has_sent(DelegatedAnswer)] == [ErrorCode.TIMED_OUT]
+    assert [it.code for it in outcomes_sent(b, DelegatedAnswer)] == [ErrorCode.TIMED_OUT]
     assert not b.shown("KA1")
 
 
@@ -245,7 +246,7 @@ def test_a_denial_is_not_final_while_the_local_disk_may_store_the_admission(stag
     b.ask(SetSpaces(1, None), Change)
     b.track("KB2")
     stage.pass_ms(4_500)
-    assert [answer.reason for answer in b.has_sent(DelegatedAnswer)] == ["full"]
+    assert [it.reason for it in outcomes_sent(b, DelegatedAnswer)] == ["full"]
     assert a.answer(handle) is None
     recover(stage, a)
     admitted = a.answer(handle)

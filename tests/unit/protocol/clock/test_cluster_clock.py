@@ -5,7 +5,7 @@ import pytest
 from parkingd.carpark.api.commands import ImportRows, RecordExit, Track
 from parkingd.carpark.api.list_arguments import ImportRow
 from parkingd.carpark.api.outcomes import Entry, Exit, ImportResult
-from parkingd.carpark.routing.delegated_forms import request_of
+from parkingd.carpark.routing.delegation import request_of
 from parkingd.core.events.records import dot_of
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import DOT_SEQ

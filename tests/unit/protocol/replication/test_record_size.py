@@ -37,7 +37,6 @@ from parkingd.protocol.values.limits import (
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import (
     Delta,
-    EnterAnswer,
     Pull,
     PullReply,
     Run,
@@ -196,14 +195,6 @@ def test_the_gaps_of_all_origins_together_fit_a_message() -> None:
     pull = Pull(1, bytes(16), tuple(context.parts()), None, None)
     assert FRAME_BYTES_MAX < len(a.encode(pull)) < CHUNK_FRAME_BYTES_MAX
     assert decoded(a.encode(pull)) == pull
-
-
-def test_a_long_hint_is_shortened_so_that_the_decision_arrives() -> None:
-    _, a, _ = a_pair()
-    answer = EnterAnswer(1, "denied", "full", 1, "a", 1, 5, hint="1 space is kept for b; " * 50)
-    arrived = decoded(a.encode(answer))
-    assert isinstance(arrived, EnterAnswer)
-    assert arrived.hint == answer.hint[: TEXT_LENGTH_MAX - 3] + "..."
 
 
 def test_one_group_too_many_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
