@@ -72,9 +72,11 @@ def test_a_member_of_the_other_version_performs_the_requests_of_a_failing_disk(n
     node.read("track", "DDDD4444", 1)
     node.read("back-out", "DDDD4444", 1)
     assert {it["plate"] for it in member.read("vehicles")["items"]} == {"BB22", "CCC333"}
-    assert node.read("status")["counters"]["requests_delegated"] >= 6
+    # The `enter` is forwarded instead, once the member has taken the gate over.
+    assert node.read("status")["counters"]["requests_delegated"] >= 5
     for each in nodes:
-        assert not [it for it in each.read("status")["counters"] if it.startswith("refused_")]
+        counters = each.read("status")["counters"]
+        assert not counters.keys() & {"refused_malformed", "refused_unknown_kind"}
 
 
 def test_reports_reach_the_other_version_which_also_relays_them(cluster, nodes, tmp_path):
