@@ -10,11 +10,12 @@ import asyncio
 from parkingd.carpark.api.commands import ReadStatus
 from parkingd.control.server import ControlServer
 from parkingd.daemon.access_feed import AccessFeed
-from parkingd.daemon.execution import MANAGER_HANDLE, EffectExecutor
+from parkingd.daemon.execution import EffectExecutor
 from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.feed import DeviceFeed
 from parkingd.errors import ConfigError
 from parkingd.node.node import Node
+from parkingd.protocol.api.effects import OwnRequest
 from parkingd.protocol.api.facts import Fact
 from parkingd.protocol.replication.push_pace import is_batched
 from parkingd.protocol.wire.messages import Delta, Message, Sender
@@ -155,7 +156,7 @@ class NodeDriver:
         if self._tally is not None:
             self._tally.count_tick(now.mono_ms - self._timer_due_ms, self.node.members)
         if self._manager.tick(now.mono_ms):
-            self.node.submit(MANAGER_HANDLE, ReadStatus(), now.mono_ms + 1_000, now)
+            self.node.submit(OwnRequest.STATUS, ReadStatus(), now.mono_ms + 1_000, now)
         background = self.node.background
         if background.is_pending(now) and (
             now.mono_ms >= self._rest_until_ms or background.is_awaited(now)

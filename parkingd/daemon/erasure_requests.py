@@ -49,12 +49,11 @@ class ErasureRequests:
     def withhold(self, reply: Reply) -> bool:
         """Take this reply if it confirms an erasure, and send it when the plate is gone. Returns
         whether it was taken. The erasure must have been submitted to the store."""
-        if reply.handle not in self._handles:
+        handle = reply.handle
+        if type(handle) is not int or handle not in self._handles:
             return False
-        self._handles.remove(reply.handle)
+        self._handles.remove(handle)
         if not isinstance(reply.outcome, Change):
             return False
-        self._past.after_erasures(
-            lambda failure: self._reply(reply.handle, failure or reply.outcome)
-        )
+        self._past.after_erasures(lambda failure: self._reply(handle, failure or reply.outcome))
         return True

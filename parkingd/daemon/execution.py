@@ -2,7 +2,7 @@
 
 import logging
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final, assert_never
+from typing import TYPE_CHECKING, assert_never
 
 from parkingd.carpark.api.outcomes import Status
 from parkingd.control.server import ControlServer
@@ -14,6 +14,7 @@ from parkingd.protocol.api.effects import (
     Disconnect,
     Effects,
     Notify,
+    OwnRequest,
     Persist,
     Probe,
     Publish,
@@ -30,13 +31,6 @@ from parkingd.system.sdnotify import ServiceManager, status_line
 if TYPE_CHECKING:
     from parkingd.peers.etcd.client import Etcd
     from parkingd.web.ops.tally import Tally
-
-OWN_HANDLE: Final = -1
-"""The handle of the `Leave` that a signal submits. Its reply is discarded."""
-MANAGER_HANDLE: Final = -2
-"""The handle of the status request whose result goes to the service manager."""
-UNANSWERED_HANDLE: Final = -3
-"""The handle of any other request of the daemon itself."""
 
 Show = Callable[[Sequence[Occurrence]], None]
 
@@ -148,13 +142,15 @@ class EffectExecutor:
             self._journal.expire(batch.journal_before)
 
     def _reply(self, replies: Sequence[Reply]) -> None:
-        """Route each reply to its requester. Positive handles belong to the control server."""
+        """Route each reply to its requester."""
         replies = [
             it._replace(outcome=self._annotate(it.outcome)) if type(it.outcome) is Status else it
             for it in replies
             if not self._erasures.withhold(it)
         ]
-        self._control.reply_all(reply for reply in replies if reply.handle > 0)
+        self._control.reply_all(
+            [(handle, outcome, last) for handle, outcome, last in replies if type(handle) is int]
+        )
         for reply in replies:
-            if reply.handle == MANAGER_HANDLE and isinstance(reply.outcome, Status):
+            if reply.handle is OwnRequest.STATUS and isinstance(reply.outcome, Status):
                 self._manager.status(status_line(reply.outcome))

@@ -20,13 +20,12 @@ from parkingd.core.time.ids import Now
 from parkingd.daemon.access_feed import AccessFeed
 from parkingd.daemon.driver import NodeDriver
 from parkingd.daemon.erasure_requests import ErasureRequests
-from parkingd.daemon.execution import OWN_HANDLE
 from parkingd.daemon.shutdown import Shutdown
 from parkingd.devices.feed import DeviceFeed
 from parkingd.devices.notifications.service import NotificationService
 from parkingd.errors import UsageError
 from parkingd.peers.transport.counters import Counters
-from parkingd.protocol.api.effects import Reply
+from parkingd.protocol.api.effects import Handle, OwnRequest
 from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.system.clock import read_now
 from parkingd.system.request_errors import fail_request
@@ -73,8 +72,8 @@ class Submitter:
             node=config.name,
         )
 
-    def submit(self, handle: int, command: Command, deadline_ms: int) -> None:
-        """Submit a command of the daemon itself, with one of the handles of `execution`."""
+    def submit(self, handle: Handle, command: Command, deadline_ms: int) -> None:
+        """Submit a command that the control server has not just passed on."""
         now = read_now()
         self._submit(handle, command, now.mono_ms + deadline_ms, now)
         self._driver.schedule_pump()
@@ -138,7 +137,12 @@ class Submitter:
             counters[f"control_{key}"] = count
 
     def _submit(
-        self, handle: int, command: Command, until_ms: int, now: Now, arrived_ms: int | None = None
+        self,
+        handle: Handle,
+        command: Command,
+        until_ms: int,
+        now: Now,
+        arrived_ms: int | None = None,
     ) -> None:
         """Submit a command to the node. The caller must take the effects soon."""
         if isinstance(command, ReadStatus):
@@ -151,15 +155,15 @@ class Submitter:
         except Exception as error:  # noqa: BLE001 - see `_fail_requests`
             self._fail_requests([handle], head, error)
 
-    def _fail_requests(self, handles: list[int], head: int, error: Exception) -> None:
+    def _fail_requests(self, handles: list[Handle], head: int, error: Exception) -> None:
         """Handle an exception that the node raised while it served these requests. ``head`` is its
         `applied_seq` before the requests.
 
         If the node had begun to apply an event, its state in memory may be half changed and must
         not be replicated. Only then does the daemon end; its next start loads the state from disk.
         """
-        if self._node.applied_seq != head or OWN_HANDLE in handles:
+        if self._node.applied_seq != head or OwnRequest.LEAVE in handles:
             self._shutdown.finish(error)
             return
         failure = fail_request("node", error)
-        self.control.reply_all(Reply(handle, failure) for handle in handles if handle > 0)
+        self.control.reply_all((it, failure, True) for it in handles if type(it) is int)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from parkingd.carpark.api.commands import Command
+from parkingd.protocol.api.effects import Handle
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.wire.messages import Address, Approach, Passage, Route
 
@@ -77,7 +78,7 @@ class Delegator(NamedTuple):
 class Call:
     """One request. The part that holds it replies, queues it, or passes it to another part."""
 
-    handle: int | None
+    handle: Handle | None
     """Names the client to the driver; None if the request comes from ``delegator``."""
     command: Command
     deadline_ms: int

@@ -86,8 +86,7 @@ class Tally:
             if isinstance(outgoing, Publish | Send):
                 self.sent[type(outgoing.message).__name__] += 1
         for handle, outcome, _ in effects.replies:
-            # The daemon's own requests have negative handles.
-            if isinstance(outcome, Failure) and handle >= 0 and not is_own(handle):
+            if isinstance(outcome, Failure) and type(handle) is int and not is_own(handle):
                 self.failures[outcome.code] += 1
         for notice in effects.notices:
             if notice.event == "storage_failed":

@@ -15,10 +15,9 @@ from parkingd.carpark.routing.import_steps import HURRY_MS, PART_ROWS
 from parkingd.core.time.ids import Now
 from parkingd.daemon import driver as driver_module
 from parkingd.daemon.driver import NodeDriver
-from parkingd.daemon.execution import MANAGER_HANDLE
 from parkingd.errors import ConfigError
 from parkingd.node.node import Node
-from parkingd.protocol.api.effects import Effects
+from parkingd.protocol.api.effects import Effects, OwnRequest
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure, LocalBarriers, StorageFailed
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.replication.push_pace import BATCH_EVENTS_MIN
@@ -323,7 +322,7 @@ def test_the_service_manager_gets_a_status_only_when_it_asks(rig: Rig, is_due: b
     rig.adapters.manager.tick.return_value = is_due
     rig.loop.fire_timer()
     rig.adapters.manager.tick.assert_called_once_with(rig.now_ms)
-    assert [type(it) for it in rig.replies(MANAGER_HANDLE)] == ([Status] if is_due else [])
+    assert [type(it) for it in rig.replies(OwnRequest.STATUS)] == ([Status] if is_due else [])
 
 
 def test_the_metrics_count_how_late_a_tick_is(unstarted: Rig) -> None:

@@ -29,7 +29,7 @@ from parkingd.carpark.api.commands import (
 )
 from parkingd.carpark.api.list_arguments import ImportRow, ListRow
 from parkingd.carpark.api.outcomes import Status
-from parkingd.protocol.api.effects import Effects, Level, Notice, Reply
+from parkingd.protocol.api.effects import Effects, Level, Notice, OwnRequest, Reply
 from parkingd.protocol.api.facts import DevicesConfigured, MachineWarnings
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcome import Failure
@@ -355,7 +355,7 @@ def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
 def test_internal_requests_of_the_daemon_are_not_counted() -> None:
     tally = Tally()
     failure = Failure("not_ready", "no lot yet")
-    tally.count_effects(Effects(replies=(Reply(-1_000, failure), Reply(1, failure))))
+    tally.count_effects(Effects(replies=(Reply(OwnRequest.OTHER, failure), Reply(1, failure))))
     assert tally.failures == {"not_ready": 1}
 
 
