@@ -11,8 +11,12 @@ from parkingd.client import answers
 from parkingd.config.options import OPTIONS
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from parkingd.protocol.api.node_warnings import KINDS
-from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.web.api.openapi import openapi
+
+try:
+    from parkingd.protocol.api.outcome import ErrorCode
+except ModuleNotFoundError:  # The previous release runs this file too.
+    from parkingd.protocol.api.outcomes import ErrorCode
 
 
 def describe() -> dict[str, object]:
