@@ -49,7 +49,9 @@ def test_a_retried_request_gets_its_original_response_and_no_second_effect(
 ) -> None:
     for request in SAID["repeats"]:
         answer = gary.read(*request["command"])
-        assert is_in(request["answer"], answer), answer
+        # In 0.1.0, a retry lacked the warnings of its first response.
+        first = ["unmatched"] if request["answer"].get("matched") == "none" else []
+        assert is_in(request["answer"] | {"warnings": ["repeated", *first]}, answer), answer
     assert is_in(SAID["vehicles"], items(gary, "vehicles"))
 
 
