@@ -63,7 +63,7 @@ def test_a_head_request_with_a_bad_body_is_refused_without_a_body(cluster, lengt
         ("parkingd.web.api.service:ApiService._route", "track"),
         ("parkingd.web.api.answers:Answers.ask", "track"),
         ("parkingd.control.server:parse_command", "track"),
-        ("parkingd.node.parking.request_handling:RequestHandling.submit_tracks", "A1"),
+        ("parkingd.node.parking.request_handling:RequestHandling._perform_tracks", "A1"),
         ("parkingd.control.server:to_wire", "A1"),
     ],
 )
