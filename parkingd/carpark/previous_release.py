@@ -4,9 +4,9 @@ THIS MODULE GOES WITH THE NEXT RELEASE, together with `wire.previous_release`, w
 forms. It is apart only because the protocol may not know the car park's commands.
 
 The old forms name their fields one by one, and lack some. A delegated reading loses ``is_entry``,
-``earlier``, ``view`` and ``guess``, a click loses ``waiting``, and `dismiss` has no form at all. A
-`Change` keeps one dot. Sentences lose their codes, so those of `other_plates` are recognised by
-their words, and must not be reworded while this module exists.
+``earlier``, ``view`` and ``guess``, and a click loses ``waiting``. `dismiss` and ``missed_exit``
+have no form at all. A `Change` keeps one dot. Sentences lose their codes, so those of
+`other_plates` are recognised by their words, and must not be reworded while this module exists.
 """
 
 import re
@@ -59,7 +59,8 @@ def is_old(member: Member | None) -> bool:
 
 def can_perform(member: Member, command: LaneCommand) -> bool:
     """Whether the command can be delegated to this member."""
-    return not (is_old(member) and isinstance(command, DismissDriver))
+    has_two_steps = isinstance(command, LetIn) and command.missed_exit is not None
+    return not (is_old(member) and (has_two_steps or isinstance(command, DismissDriver)))
 
 
 def _age_ms(at_ms: int | None) -> int:

@@ -1104,44 +1104,6 @@ class GateEvent:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class OfficeGate:
-    """One gate: its fields in `gates`, its devices and its latest cars."""
-
-    gate: int
-    name: str
-    owner: str | None
-    epoch: int
-    state: str
-    claims: tuple[str, ...]
-    target: str | None
-    mode: str
-    mode_reason: str
-    mode_by: str | None
-    mode_since: datetime | None
-    direction: str | None
-    has_barrier: bool
-    entries_today: int
-    exits_today: int
-    cars: tuple[GateEvent, ...]
-    mode_source: str | None = None
-    mode_until: datetime | None = None
-    mode_next: str | None = None
-    timetable: tuple[WeeklyHours, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OfficeWarning:
-    """One warning of `status`."""
-
-    code: str
-    text: str
-    remedy: str
-    values: Mapping[str, str | int]
-    severity: str = "warning"
-    device: str | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
 class PastEvent:
     """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
     journal."""
@@ -1200,6 +1162,46 @@ class PastEvent:
     journal: str | None = None
     first: int | None = None
     count: int | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OfficeGate:
+    """One gate: its fields in `gates`, its devices and its latest cars."""
+
+    gate: int
+    name: str
+    owner: str | None
+    epoch: int
+    state: str
+    claims: tuple[str, ...]
+    target: str | None
+    mode: str
+    mode_reason: str
+    mode_by: str | None
+    mode_since: datetime | None
+    direction: str | None
+    has_barrier: bool
+    entries_today: int
+    exits_today: int
+    cars: tuple[GateEvent, ...]
+    mode_source: str | None = None
+    mode_until: datetime | None = None
+    mode_next: str | None = None
+    timetable: tuple[WeeklyHours, ...] = ()
+    last_opened: datetime | None = None
+    corrections: tuple[PastEvent, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OfficeWarning:
+    """One warning of `status`."""
+
+    code: str
+    text: str
+    remedy: str
+    values: Mapping[str, str | int]
+    severity: str = "warning"
+    device: str | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -262,6 +262,8 @@ class SetLimit(Attributed):
     current: int | None = None
     """The value that the setting must have for the change to happen; None: any value."""
     reason: str = ""
+    spaces: int | None = None
+    """The group's reserved spaces, which change together with the limit; None keeps them."""
 
 
 @frozen
@@ -464,6 +466,8 @@ class LetIn(Attributed):
     denied_ms: WallMs | None = None
     """``waiting`` and ``denied_ms`` name the denial that the attendant acts on: see
     `DismissDriver`."""
+    missed_exit: TypedPlate | None = None
+    """The plate of another car, which has left unseen. Its stay ends with this entry."""
 
 
 @frozen
@@ -519,6 +523,8 @@ class ListPlates(Attributed):
     """Add or update the entries of up to `limits.IMPORT_ROWS_MAX` known plates. Idempotent."""
 
     rows: tuple[ListRow, ...]
+    all_or_none: bool = False
+    """Whether a row that fails keeps all others from being stored."""
 
 
 @frozen
@@ -1029,7 +1035,11 @@ VERBS: Final = {verb.name: verb for verb in (
          _LANES, (*_READING, _TIME, *_PASSAGE, Argument("is_entry", types.FLAG)),
          changes=True, prepare=_prepare_reading),
     Verb("let_in", LetIn, "Record a car despite the rules, and open the barrier", "Change",
-         _STAFF, (*_READING, _REASON, *_WAITING), changes=True),
+         _STAFF,
+         (*_READING, _REASON, *_WAITING,
+          Argument("missed_exit", types.PLATE,
+                   "Another car that has left unseen; its stay ends too, or nothing is done")),
+         changes=True),
     Verb("import_rows", ImportRows, "Import past entries and exits; duplicate rows are skipped",
          "ImportResult", _OPERATORS, (required("rows", IMPORT_ROWS, "The cars"),), changes=True),
     Verb("correct", Correct, "Correct the plate of a car that is inside", "Change", _STAFF,
@@ -1078,7 +1088,8 @@ VERBS: Final = {verb.name: verb for verb in (
              required("spaces", Number(0, SPACES_MAX), "Spaces of the group; 0: none")),
     _setting("set_limit", SetLimit, "Set how many cars of a group may use their tickets at once",
              required("group", types.NAMED_GROUP, _GROUP.about),
-             Argument("limit", Number(0, SPACES_MAX), "Cars at once; absent: no limit")),
+             Argument("limit", Number(0, SPACES_MAX), "Cars at once; absent: no limit"),
+             options=(Argument("spaces", Number(0, SPACES_MAX), "Also set the group's spaces"),)),
     _setting("set_inside", SetInside, "Correct the number of cars inside after a count by hand",
              required("inside", Number(0, SPACES_MAX), "The cars that were counted"),
              roles=_STAFF),
@@ -1149,7 +1160,10 @@ VERBS: Final = {verb.name: verb for verb in (
           Argument("only_group", types.NAMED_GROUP, "Book for this group", default="")),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
-         _STAFF, (required("rows", LIST_ROWS, "The entries"),), changes=True),
+         _STAFF,
+         (required("rows", LIST_ROWS, "The entries"),
+          Argument("all_or_none", types.FLAG, "Store no row if one fails", default=False)),
+         changes=True),
     Verb("list_move", MoveTicket, "Give the tickets of a known plate to another plate", "Change",
          _STAFF, (required("old", types.PLATE, "The listed plate", "old_plate"),
                   required("new", types.PLATE, "The plate that takes its place", "new_plate")),

@@ -568,6 +568,10 @@ class OfficeGate:
     mode_until: WallMs | None = None
     mode_next: str | None = None
     timetable: tuple[outcomes.WeeklyHours, ...] = ()
+    last_opened: WallMs | None = None
+    """When the relay has last confirmed a pulse, as far as this node has heard since its start."""
+    corrections: tuple[PastEvent, ...] = ()
+    """The events ``corrected`` of this gate since the oldest of ``cars``, newest first."""
 
 
 @frozen

@@ -37,7 +37,9 @@ the kind of a permit, and not its number."""
 class RowImport:
     """The rows of one request. The rows of a plate take effect together, or fail together."""
 
-    def __init__(self, shared: NodeContext, rows: Sequence[ListRow], now_ms: int) -> None:
+    def __init__(
+        self, shared: NodeContext, rows: Sequence[ListRow], now_ms: int, *, is_trial: bool = False
+    ) -> None:
         self._all_rows = rows
         self._unchanged: list[int] = []
         self._failed: list[RowFailure] = []
@@ -54,7 +56,7 @@ class RowImport:
                 self._failed.append(RowFailure(row.line, SEVERAL_PLATES))
             else:
                 self.rows[key].append(row)
-        self.write = ListWrite(shared, now_ms, self.rows)
+        self.write = ListWrite(shared, now_ms, self.rows, is_trial=is_trial)
 
     def store(self, key: str) -> None:
         """Apply the rows of this key."""
@@ -78,6 +80,12 @@ class RowImport:
         is_removal = all(it.change == DROP for it in rows)
         if not is_removal and all(it.end <= write.now_ms for it in entries):
             self._expired.append(key)
+
+    def store_all(self) -> ImportResult:
+        """Apply all rows, and return the response."""
+        for key in self.rows:
+            self.store(key)
+        return self.result()
 
     def result(self) -> ImportResult:
         """The response, once every key has been stored."""

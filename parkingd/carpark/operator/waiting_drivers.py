@@ -1,7 +1,5 @@
 """What an attendant does about a waiting driver. See `context.gate_cars` for who waits."""
 
-from dataclasses import replace
-
 from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.api.commands import AtGate, DismissDriver, PulseGate
 from parkingd.carpark.api.outcomes import Change
@@ -33,28 +31,31 @@ def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Cha
     """Record that the driver has left, and who says so."""
     gate = f"gate {command.gate}"
     warnings: tuple[str, ...] = ()
-    created = end_wait(shared, command, command.request, now)
-    if not created:
+    denied_ms = wait_ms(shared, command, now)
+    if not denied_ms:
         # The office may show a denial from before this node's start.
-        until_now = replace(command, denied_ms=shared.clock.cluster_time_ms(now))
-        created = end_wait(shared, until_now, command.request, now)
+        denied_ms = shared.clock.cluster_time_ms(now)
         warnings = (Coded(f"this node knows of no driver at {gate}", "nobody_waits"),)
+    created = end_wait(shared, command.gate, denied_ms, command.request, now)
     record_action(shared, "dismiss", command.by, now, gate, command.reason)
-    return Change((), created, warnings, f"{gate}: nobody waits now")
+    return Change((), (created,), warnings, f"{gate}: nobody waits now")
 
 
-def end_wait(
-    shared: NodeContext, command: DismissDriver | PulseGate, request: bytes | None, now: Now
-) -> tuple[Dot, ...]:
-    """End the wait of the driver whom the command names, or else of the one at its gate."""
+def wait_ms(shared: NodeContext, command: DismissDriver | PulseGate, now: Now) -> int:
+    """The time of the wait that the command names, or else of the one at its gate; 0 for none."""
     now_ms = shared.clock.cluster_time_ms(now)
     line = shared.journal.gate_cars().waiting(command.gate, now_ms)
     denied_ms = command.denied_ms or 0
     if line is not None and command.waiting in (None, line.plate):
         # The same car may have been denied again. Each node dates a failed opening itself.
         denied_ms = max(denied_ms, line.at_ms if line.type == DENIED else now_ms)
-    if not denied_ms:
-        return ()
-    body = Setting(dismissal_key(command.gate), str(denied_ms), request)
+    return denied_ms
+
+
+def end_wait(
+    shared: NodeContext, gate: int, denied_ms: int, request: bytes | None, now: Now
+) -> Dot:
+    """End the waits that have begun at this gate up to this time."""
+    body = Setting(dismissal_key(gate), str(denied_ms), request)
     event = shared.replica.mint(body, shared.event_time_ms(now))
-    return ((event.origin, event.seq),)
+    return event.origin, event.seq

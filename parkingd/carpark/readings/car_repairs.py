@@ -1,10 +1,13 @@
 """The commands by which an operator repairs the list of cars inside: corrections and removals."""
 
 from dataclasses import replace
+from hashlib import blake2b
 
+from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.api.commands import (
     Correct,
     CorrectToExit,
+    LetIn,
     Remove,
 )
 from parkingd.carpark.api.outcomes import Change, Exit
@@ -52,6 +55,7 @@ from parkingd.core.time import hybrid
 from parkingd.core.time.ids import (
     DOT_ORIGIN,
     DOT_SEQ,
+    REQUEST_ID_BYTES,
     Dot,
     Now,
     replica_hex,
@@ -77,6 +81,25 @@ class CarRepairs:
                 return self._correct_to_exit(command, now)
             case Remove():
                 return self._remove(command, now)
+
+    def end_missed_stay(self, command: LetIn, entering: str, now: Now) -> Outcome:
+        """Remove the car whose exit a `let-in` says was missed. ``entering``: the key of the car
+        that is let in. A failure means that nothing was recorded."""
+        assert command.missed_exit is not None
+        plate = key_of(self._shared, command.missed_exit)
+        if plate is None:
+            return invalid_plate(command.missed_exit)
+        if plate == entering:
+            hint = "omit it: a car's own earlier stay ends in any case"
+            return Failure(ErrorCode.USAGE, f"the missed exit is that of {plate} itself", hint)
+        denied_ms, inside = command.denied_ms, self._shared.replica.state.stays.visible(plate)
+        if denied_ms is not None and any(stay_since_ms(it) > denied_ms for it in inside):
+            reason = f"{plate} has come in since the denial: nothing was done"
+            return Failure(ErrorCode.NOT_CURRENT, reason, "look at the gate, then decide again")
+        request = command.request
+        if request is not None:  # Two nodes that perform the request make the same removal.
+            request = blake2b(request, digest_size=REQUEST_ID_BYTES, person=b"missed").digest()
+        return self._remove(Remove(plate, None, request, reason=command.reason), now)
 
     def _correct(self, command: Correct, now: Now) -> Outcome:
         old, new = (key_of(self._shared, it) for it in (command.old_plate, command.new_plate))
@@ -135,6 +158,8 @@ class CarRepairs:
             since_ms=_previous_entry_ms(stays, misread),
             misread=misread,
         )
+        # The exit has the time of the entry, so it does not show when a person has made it.
+        record_action(self._shared, "correct_to_exit", command.by, now, f"gate {misread.gate}")
         warnings = (WARNING_UNMATCHED,) if body.matched == MATCHED_NONE else ()
         stay_s = stay_seconds(hybrid.physical_ms(event.time), body.since)
         dot = (event.origin, event.seq)

@@ -42,7 +42,8 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("gate", "number", True, "The number of the gate, from 1", "none"),
         ("reason", "text", False, "The reason, for the journal", "none"),
         ("waiting", "text", False, "Act only if this denied car is still at the gate", "none"),
-        ("denied_ms", "time", False, "The time of its denial, from `office`", "none"),)),
+        ("denied_ms", "time", False, "The time of its denial, from `office`", "none"),
+        ("missed_exit", "text", False, "Another car that has left unseen; its stay ends too, or nothing is done", "none"),)),
     "import_rows": ("Import past entries and exits; duplicate rows are skipped", False, (
         ("rows", "cars", True, "The cars", "none"),)),
     "correct": ("Correct the plate of a car that is inside", True, (
@@ -82,6 +83,7 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
     "set_limit": ("Set how many cars of a group may use their tickets at once", True, (
         ("group", "text", True, "The group of known plates", "none"),
         ("limit", "number", False, "Cars at once; absent: no limit", "none"),
+        ("spaces", "number", False, "Also set the group's spaces", "none"),
         ("current", "number", False, "Change the setting only if it has this value", "none"),
         ("reason", "text", False, "The reason, for the journal", "none"),)),
     "set_inside": ("Correct the number of cars inside after a count by hand", True, (
@@ -226,7 +228,8 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("keep_rest", "flag", False, "Always add an entry", "none"),
         ("only_group", "text", False, "Book for this group", "none"),)),
     "list_rows": ("Put many plates on the list of known plates", False, (
-        ("rows", "plates", True, "The entries", "none"),)),
+        ("rows", "plates", True, "The entries", "none"),
+        ("all_or_none", "flag", False, "Store no row if one fails", "False"),)),
     "list_move": ("Give the tickets of a known plate to another plate", False, (
         ("old", "text", True, "The listed plate", "none"),
         ("new", "text", True, "The plate that takes its place", "none"),)),

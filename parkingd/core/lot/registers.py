@@ -315,7 +315,8 @@ def named_gate_of(key: str) -> int | None:
 
 
 def pulse_key(gate: int) -> str:
-    """The register that `gate pulse` writes, for its journal line and its request id."""
+    """The register that `gate pulse` writes, for its journal line and its request id. Its value is
+    the time of the wait that the pulse is for, as text, or else 1."""
     return f"pulse{gate}"
 
 

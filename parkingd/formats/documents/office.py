@@ -58,6 +58,7 @@ class OfficePast(NamedTuple):
     changes: Sequence[Document] = ()
     entries: Mapping[int, int] = {}
     exits: Mapping[int, int] = {}
+    corrections: Sequence[Document] = ()
 
 
 def office_past(
@@ -68,9 +69,13 @@ def office_past(
     at_gate: defaultdict[int, list[Occurrence]] = defaultdict(list)
     at_barrier: defaultdict[int, list[Occurrence]] = defaultdict(list)
     changes: list[Document] = []
+    corrections: list[Document] = []
     for line in (it for it in latest.lines if it.at_ms >= oldest_ms):
+        if line.type == "corrected":
+            corrections.append(shown(line))
         if line.type not in AT_GATE:
-            if line.at_ms >= changes_since_ms and len(changes) < CHANGES_SHOWN:
+            is_by_person = line.type != "corrected" or "by" in corrections[-1]
+            if is_by_person and line.at_ms >= changes_since_ms and len(changes) < CHANGES_SHOWN:
                 changes.append(shown(line))
         elif line.gate:
             at_gate[line.gate].append(line)
@@ -88,7 +93,11 @@ def office_past(
     for traffic in latest.counts:
         entries[traffic.gate] += traffic.entries
         exits[traffic.gate] += traffic.exits
-    return OfficePast(cars, changes, entries, exits)
+    since = {gate: min(it["time"] for it in own) for gate, own in cars.items() if own}
+    corrections = [
+        it for it in corrections if it.get("gate") in since and it["time"] >= since[it["gate"]]
+    ]
+    return OfficePast(cars, changes, entries, exits, corrections)
 
 
 def _visits(
@@ -205,7 +214,7 @@ def _body(outcome: Outcome) -> Document:
 
 def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
     """The body of the `Office` document. ``past``: None if the journal cannot be read."""
-    cars, changes, entries, exits = past or OfficePast()
+    cars, changes, entries, exits, corrections = past or OfficePast()
     gates = [
         row
         | {
@@ -213,9 +222,11 @@ def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Docume
             "has_barrier": lane.has_barrier,
             "mode_by": lane.mode_by,
             "mode_since": _time(lane.mode_since_ms),
+            "last_opened": _time(lane.opened_ms),
             "entries_today": entries.get(row["gate"], 0),
             "exits_today": exits.get(row["gate"], 0),
             "cars": cars.get(row["gate"], []),
+            "corrections": [it for it in corrections if it["gate"] == row["gate"]],
         }
         for row, lane in zip(_body(view.gates)["items"], view.lanes, strict=True)
     ]

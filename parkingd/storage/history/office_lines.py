@@ -16,6 +16,7 @@ from typing import Any, Final
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.protocol.api.event_types import AT_BARRIER, AT_GATE, QUARTER_MS
 from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch
+from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import FindPlates, PastSlice
 from parkingd.storage.disk.failures import decoding
@@ -44,12 +45,16 @@ BLOCK_LINES: Final = 4_096
 KEPT: Final = 16
 """Lines that are remembered of each list. Some may still turn out to be repeats."""
 
+_CORRECTIONS: Final = GATES_MAX + 1
+_HAS_AUTHOR: Final = """instr(detail, '"by":')"""
 _IS_SHOWN: Final = f"{IS_SHARED} AND NOT {IS_REPEAT}"
 _LIST: Final = f"""CASE WHEN type IN {AT_BARRIER} THEN -gate WHEN NOT ({_IS_SHOWN}) THEN NULL
     WHEN type IN {AT_GATE} THEN nullif(gate, 0)
-    WHEN instr(detail, '"by":') AND NOT instr(type, '_withdrawn') THEN 0 END"""
+    WHEN type = 'corrected' THEN {_CORRECTIONS} + gate
+    WHEN {_HAS_AUTHOR} AND NOT instr(type, '_withdrawn') THEN 0 END"""
 """The SQL expression for the list to which a line belongs: N for the cars of gate N, -N for the
-lines about its barrier, and 0 for the changes by people."""
+lines about its barrier, `_CORRECTIONS` + N for the corrections of its cars, and 0 for the changes
+by people. A person's correction is in two lists."""
 _OF_SEQS: Final = "seq IN (SELECT value FROM json_each(?))"
 _OF_PERIOD: Final = "FROM journal WHERE at_ms >= ? AND at_ms < ?"
 _PLATES: Final = """SELECT max(at_ms), group_concat(plate, '\n') FROM journal
@@ -133,9 +138,12 @@ class LatestLines:
         lists = self._lists
         full = (f"WHEN {key} THEN {it[0][0]}" for key, it in lists.items() if len(it) == KEPT)
         where = f"""{block} AND (at_ms >= CASE gate WHEN 0 THEN 0 {" ".join(full)} ELSE 0 END
-            OR type NOT IN {AT_GATE} AND instr(detail, '"by":')) AND {_LIST} IS NOT NULL"""
-        for key, at_ms, seq in _rows(self._connection, f"{_LIST}, at_ms, seq", where, *values):
+            OR type NOT IN {AT_GATE} AND {_HAS_AUTHOR}) AND {_LIST} IS NOT NULL"""
+        columns = f"{_LIST}, at_ms, seq, {_HAS_AUTHOR}"
+        for key, at_ms, seq, has_author in _rows(self._connection, columns, where, *values):
             lists[key].append((at_ms, seq))
+            if key >= _CORRECTIONS and has_author:
+                lists[0].append((at_ms, seq))
         for kept in lists.values():
             kept[:] = sorted(set(kept))[-KEPT:]
 

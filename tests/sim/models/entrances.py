@@ -33,7 +33,7 @@ class Entrances:
         if verb == "version":
             return {"version": parkingd.__version__}
         if "rows" in args:
-            args = {"rows": json.loads(json.dumps(args["rows"]))}
+            args = args | {"rows": json.loads(json.dumps(args["rows"]))}
         command = parse_command(verb, args)
         if isinstance(command, WithZone):
             command = with_zone_rules(command)

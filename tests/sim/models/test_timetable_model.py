@@ -60,6 +60,10 @@ class TimedEntrance(Entrance):
     def order(self, verb, **args):
         assert self.rng.choice(self.desks).http(verb, **args)["kind"] == "Change"
         self.site.stage.pass_ms(1_000)
+        if self.waiting and verb != "dismiss" and self.rules.mode(self.now_ms) == "open":
+            if self.rules.is_held(self.now_ms):
+                self.came_in(self.waiting, "entered")
+            self.waiting = self.screen = None
 
     def stand(self):
         """The denied car is read again, and meets the rules of that moment."""

@@ -13,7 +13,7 @@ import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
@@ -61,6 +61,8 @@ class AttendedLot:
     url: str
     pulses: list[Received]
     token: str
+    relay_is_down: threading.Event = field(default_factory=threading.Event)
+    """While it is set, the relay neither switches nor confirms."""
 
     @property
     def last(self) -> Daemon:
@@ -95,14 +97,23 @@ class AttendedLot:
 
 
 @contextmanager
-def attended_lot(root: Path) -> Iterator[AttendedLot]:
+def attended_lot(
+    root: Path, names: tuple[str, ...] = ("lane-1", "lane-2", "office")
+) -> Iterator[AttendedLot]:
     """Start the car park."""
     pulses: list[Received] = []
-    with Cluster(root, forks=True) as cluster, StandInRelay("127.0.0.1", 0, pulses.append) as relay:
+    is_down = threading.Event()
+
+    def switch(pulse: Received) -> None:
+        if is_down.is_set():
+            raise ConnectionResetError
+        pulses.append(pulse)
+
+    with Cluster(root, forks=True) as cluster, StandInRelay("127.0.0.1", 0, switch) as relay:
         flags = ("--office", 0, "--api", 0, "--spaces", SPACES)
-        daemons = [cluster.start(name, *flags) for name in ("lane-1", "lane-2", "office")]
+        daemons = [cluster.start(name, *flags) for name in names]
         for daemon in daemons:
-            daemon.wait_for("members=3", "synced", "gates=4")
+            daemon.wait_for(f"members={len(names)}", "synced", "gates=4")
         last = daemons[-1]
         devices = root / "devices.toml"
         devices.write_text("".join(_lane(gate, relay.port) for gate in GATES))
@@ -119,9 +130,8 @@ def attended_lot(root: Path) -> Iterator[AttendedLot]:
         with SharedAddress(ports) as address:
             threading.Thread(target=address.serve_forever, daemon=True).start()
             try:
-                yield AttendedLot(
-                    daemons, f"https://127.0.0.1:{address.server_address[1]}/", pulses, token
-                )
+                url = f"https://127.0.0.1:{address.server_address[1]}/"
+                yield AttendedLot(daemons, url, pulses, token, is_down)
             finally:
                 address.shutdown()
 

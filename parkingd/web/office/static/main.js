@@ -3,6 +3,7 @@
  * views have asked for. docs/internals/recipes.md describes the modules.
  */
 
+import { resumeClicks } from "./api/clicks.js";
 import { loadWanted, session } from "./api/queries.js";
 import { patch } from "./app/dom.js";
 import { guardPresses, isPressed } from "./app/presses.js";
@@ -30,6 +31,7 @@ guardPresses(draw);
 focusSearchOnSlash();
 translateBubbles();
 prepareSound();
+resumeClicks();
 followAddress();
 // A hidden tab runs an interval or a chain of timers only once a minute. A message breaks the chain.
 const { port1, port2 } = new MessageChannel();

@@ -1,5 +1,7 @@
 /** Requests to the HTTP API of the node that served the page. */
 
+import { sendOnce } from "./clicks.js";
+
 /** A write is repeated with the same `Idempotency-Key` for this long after the click. */
 const REPEAT_MS = 5000;
 const ATTEMPT_MS = 2000;
@@ -27,6 +29,8 @@ export class RequestError extends Error {
     this.code = code;
     this.hint = hint;
     this.remark = remark;
+    /** Whether the page reports the click as one with an unknown outcome. */
+    this.isReported = false;
   }
 }
 
@@ -126,13 +130,18 @@ export function post(verb, args, timeoutMs = PATIENT_MS) {
 /**
  * Makes a change, and repeats the request while the shared address moves to another node.
  * @param {string} verb
- * @param {object} args
+ * @param {Record<string, unknown>} args
  */
-export async function change(verb, args) {
-  const init = write(
-    args,
-    WITHOUT_KEY.includes(verb) ? {} : { "Idempotency-Key": crypto.randomUUID() },
-  );
+export function change(verb, args) {
+  if (WITHOUT_KEY.includes(verb)) return repeated(verb, write(args));
+  return sendOnce(verb, args, (key) => repeated(verb, write(args, { "Idempotency-Key": key })));
+}
+
+/**
+ * @param {string} verb
+ * @param {RequestInit} init
+ */
+async function repeated(verb, init) {
   const untilMs = performance.now() + REPEAT_MS;
   for (;;) {
     try {

@@ -10,7 +10,8 @@
  * @typedef {{code: string, text: string, values?: Record<string, string | number>}} Remark
  * @typedef {{known_since?: string | null, is_copying?: boolean}} Coverage
  * @typedef {{reason: string, remark?: Remark}} Reason
- * @typedef {{warnings?: string[], remarks?: Remark[], created?: Dot[]}} Change
+ * @typedef {{warnings?: string[], remarks?: Remark[], created?: Dot[], was_done?: boolean}} Change
+ *   The page adds `was_done` if an earlier click has had the effect.
  * @typedef {{title: string, name: string | null, role: string | null, has_accounts: boolean,
  *   has_ca: boolean}} Session
  */
@@ -58,6 +59,10 @@
  * @property {number} [limit]
  * @property {string} [verb]
  * @property {Dot} [dot]
+ * @property {string} [request]
+ * @property {number} [after_ms]
+ * @property {JournalEvent} [correction] The page adds this and the next: see views/corrections.js.
+ * @property {boolean} [was_entry]
  * @property {string} [name]
  */
 
@@ -86,6 +91,8 @@
  * @property {number} entries_today
  * @property {number} exits_today
  * @property {JournalEvent[]} cars
+ * @property {JournalEvent[]} [corrections]
+ * @property {string | null} [last_opened]
  */
 
 /**
@@ -95,7 +102,7 @@
  *   counted_by_hand: number | null, counted_at: string | null,
  *   loop_errors_add_up: boolean}} CountParts
  * @typedef {{spaces: number, inside: number, free: number, free_for_all: number | null,
- *   parts: CountParts, groups: Group[], limits: Limit[], time_zone?: string | null,
+ *   conflict_plates: string[], parts: CountParts, groups: Group[], limits: Limit[], time_zone?: string | null,
  *   admit: "all" | "known", admit_source: Source, admit_until: string | null,
  *   admit_hours: Lot["admit_timetable"][number] | null,
  *   admit_timetable: (WeeklyHours & {value: Lot["admit"]})[], holidays: Holiday[],
@@ -112,7 +119,7 @@
 
 /**
  * @typedef {{plate: string, text?: string | null, since: string, gate: number, dot: Dot,
- *   probably_gone?: boolean}} Stay
+ *   entered_at_node: string, probably_gone?: boolean}} Stay
  * @typedef {{plate: string, time: string, gate: number, dot: Dot, alike: Stay[]}} UnmatchedExit
  * @typedef {{plate: string, access: "allow" | "deny", group: string, reason: string,
  *   until: string | null, valid_from: string | null, days: string, hours: string, zone: string,

@@ -3,6 +3,7 @@
 import { RequestError } from "../api/client.js";
 import { refresh } from "../api/queries.js";
 import { errorText, remarksIn } from "../text/problems.js";
+import { t } from "../text/translate.js";
 import { state, update } from "./state.js";
 import { focusRefusedField } from "./validation.js";
 
@@ -24,6 +25,7 @@ export async function run(id, action, onError = showError) {
     if (notice?.tone === "bad" && state.notice === notice) update({ notice: null });
   } catch (error) {
     if (!(error instanceof RequestError)) throw error;
+    if (error.isReported && error.code === "no_answer") return;
     const isRefused = error.code === "usage" && error.status > 0;
     onError(
       errorText(error, isRefused ? focusRefusedField(error.remark?.values?.field) : undefined),
@@ -40,6 +42,8 @@ export async function run(id, action, onError = showError) {
  * @param {import("../api/documents.js").Change} [answer]
  */
 export function showDone(text, answer = {}) {
+  if (answer.was_done)
+    return update({ notice: { tone: "warn", text: t("click.done_before"), details: [] } });
   // The node notes a request that the page had to repeat, which need not concern anybody.
   const details = remarksIn(answer).filter(({ code }) => code !== "repeated");
   showRemarks(text, details);

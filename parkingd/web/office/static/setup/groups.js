@@ -43,13 +43,12 @@ async function groupNamed(name) {
 }
 
 /**
- * Each number has its own request, which is sent only if the number was edited.
+ * The request has only the numbers that were edited.
  * Adding a group that exists opens that group instead.
  * @param {GroupUse} [row]
  */
 function openGroupDialog(row, wasAddedAgain = false) {
   const initial = { spaces: `${row?.spaces || ""}`, limit: `${row?.limit ?? ""}` };
-  let savedSpaces = initial.spaces;
   const numberField = (/** @type {"spaces" | "limit"} */ name, required = false) =>
     field(
       t(`group.${name}`),
@@ -67,21 +66,16 @@ function openGroupDialog(row, wasAddedAgain = false) {
       numberField("spaces"),
       numberField("limit", !row && !spaces),
       reasonField(),
-      savedSpaces !== initial.spaces && banner("good", t("group.spaces.saved")),
     ],
     submit: async ({ group = row?.group, spaces = "", limit, reason }) => {
-      const isRetry = savedSpaces !== initial.spaces;
-      const existing = !row && !isRetry && (await groupNamed(group ?? ""));
+      const existing = !row && (await groupNamed(group ?? ""));
       if (existing) return openGroupDialog(existing, true);
-      const args = { group, reason: reason || null };
-      let answer; // The warnings of the last one cover both numbers.
-      if (spaces !== initial.spaces || spaces !== savedSpaces) {
-        answer = await change("set_group_spaces", { ...args, spaces: Number(spaces) });
-        savedSpaces = spaces;
-      }
+      const edited = spaces !== initial.spaces && { spaces: Number(spaces) };
+      const args = { group, reason: reason || null, ...edited };
+      let answer;
       if (limit !== initial.limit) {
         answer = await change("set_limit", { ...args, limit: limit ? Number(limit) : null });
-      }
+      } else if (edited) answer = await change("set_group_spaces", args);
       showDone(t("settings.saved"), answer);
     },
   });

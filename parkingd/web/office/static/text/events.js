@@ -75,6 +75,7 @@ function decision(event) {
       if (event.blocked) return blockedEntry(event);
       const title = t(event.type === "admitted" ? "event.admitted" : "event.entered");
       const detail = [
+        correctionText(event),
         event.group && t("event.in_group", { group: event.group }),
         event.read_as && t("event.read_as", { plate: event.read_as }),
         event.missed_exit && t("event.missed_exit"),
@@ -86,7 +87,7 @@ function decision(event) {
     case "exited": {
       const stay = event.stay_s === undefined ? undefined : duration(event.stay_s);
       const stayed = lookUp("event.stayed", { stay });
-      const detail = joined(standInText(event), stayed, holderThen(event));
+      const detail = joined(correctionText(event), standInText(event), stayed, holderThen(event));
       const title = t("event.exited");
       return {
         icon: "exit",
@@ -98,7 +99,7 @@ function decision(event) {
     }
     case "unmatched_exit": {
       const title = t("event.exited");
-      const detail = t("event.no_entry");
+      const detail = joined(correctionText(event), t("event.no_entry"));
       return { icon: "exit", tone: "warn", title, detail, brief: t("event.no_entry.brief") };
     }
     case "denied": {
@@ -121,6 +122,17 @@ function decision(event) {
     default:
       return undefined;
   }
+}
+
+/**
+ * What was corrected in a passage, and by whom. A camera's second reading has no name.
+ * @param {JournalEvent} event
+ */
+function correctionText({ correction, was_entry: wasEntry, by }) {
+  if (wasEntry) return lookUp("event.was_entry.by", { name: by }) ?? t("event.was_entry");
+  if (!correction) return undefined;
+  const values = { was: plateText({ plate: correction.was ?? "" }), name: correction.by };
+  return lookUp("event.corrected.by", values) ?? t("event.corrected", values);
 }
 
 /**

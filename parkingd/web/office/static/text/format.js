@@ -145,6 +145,17 @@ export function moment(time) {
   return `${isThisWeek ? formatted(time, { weekday: "long" }) : date(time)}, ${clock(time)}`;
 }
 
+/**
+ * A moment with its seconds.
+ * @param {Time} time
+ */
+export function exactMoment(time) {
+  return moment(time).replace(
+    clock(time),
+    formatted(time, { timeStyle: "medium", hourCycle: "h23" }),
+  );
+}
+
 /** @param {number} seconds */
 export function duration(seconds) {
   const minutes = Math.floor(seconds / 60);

@@ -1,11 +1,19 @@
 /** The node's warnings in the language of the page. The node decides their severity and order. */
 
 import { office, session } from "../api/queries.js";
-import { gateName } from "./events.js";
+import { gateName, plateText } from "./events.js";
 import { sentence } from "./problems.js";
 import { lookUp, t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").Warning} Warning */
+
+const NAMED_MAX = 3;
+const LINKED_MAX = 20;
+
+/** The first plates that are inside twice. Their warning has none, because it is also public. */
+export function conflicts() {
+  return office().value?.lot?.conflict_plates.slice(0, LINKED_MAX) ?? [];
+}
 
 export function currentWarnings() {
   return office().value?.warnings ?? [];
@@ -28,6 +36,12 @@ export function toneOf({ severity }) {
 
 /** @param {Warning} warning */
 export function warningText(warning) {
+  const plates = warning.code === "plate_conflict" ? conflicts() : [];
+  if (plates.length > 0) {
+    const named = plates.slice(0, NAMED_MAX).map((plate) => plateText({ plate }));
+    const more = plates.length > NAMED_MAX ? ", …" : "";
+    return t("status.conflicts", { count: plates.length, plates: named.join(", ") + more });
+  }
   return worded("warning", warning) ?? sentence(warning.text);
 }
 

@@ -7,7 +7,7 @@ import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { entriesText } from "../text/entries.js";
 import { entryText, gateName, isUnread, plateText } from "../text/events.js";
-import { moment } from "../text/format.js";
+import { exactMoment, moment } from "../text/format.js";
 import { t } from "../text/translate.js";
 import {
   actionButton,
@@ -192,12 +192,12 @@ function openCorrectDialog(old, isInside, deniedAt, last) {
 /** @param {Car} car */
 function openRemoveDialog({ plate, stays }) {
   const radio = { type: "radio", name: "what" };
-  const staysToChoose = stays.map(({ since, gate }, index) =>
-    choice(t("car.remove.stay", { since: moment(since), gate: gateName(gate) }), {
-      ...radio,
-      value: index,
-      checked: index === 0,
-    }),
+  const staysToChoose = stays.map(({ since, gate, entered_at_node: name }, index) =>
+    choice(
+      t("car.remove.stay", { number: index + 1, since: exactMoment(since) }),
+      { ...radio, value: index, checked: index === 0 },
+      t("car.remove.stay.hint", { gate: gateName(gate), name }),
+    ),
   );
   openDialog({
     title: t("car.remove.title", { plate: plateText({ plate }) }),
@@ -217,7 +217,7 @@ function openRemoveDialog({ plate, stays }) {
       if (what !== "exit")
         return remove({ plate, dot: stays[Number(what)]?.dot, reason: reason || null });
       showDone(
-        t("car.remove.done", { plate: plateText({ plate }) }),
+        t("car.remove.was_exit.done", { plate: plateText({ plate }) }),
         await change("correct_to_exit", { plate }),
       );
     },

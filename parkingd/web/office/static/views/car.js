@@ -1,6 +1,7 @@
 /** One car: whether it is inside, what happened to it, and what an attendant can do. */
 
-import { office, query, refresh } from "../api/queries.js";
+import { get } from "../api/client.js";
+import { cached, office, query, refresh } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href } from "../app/state.js";
 import { entriesOf, entriesText, holderOf, isBlock, outlookText } from "../text/entries.js";
@@ -29,6 +30,7 @@ import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carActions } from "./car-actions.js";
 import { carPicture } from "./car-picture.js";
+import { corrected, withMisreadEntries } from "./corrections.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
 
@@ -52,7 +54,10 @@ function refreshOnChange(plate, facts) {
 /** @param {string} text The plate in any spelling. */
 export function carView(text) {
   const typed = text.replaceAll("*", ""); // `where` would take it for a pattern.
-  const past = query("past", { plate: typed }, JOURNAL_MS);
+  const past = cached(`past of ${typed}`, JOURNAL_MS, async () => {
+    const page = await get("past", { plate: typed });
+    return { ...page, items: await withMisreadEntries(page.items) };
+  });
   const found = query("search", { text: typed }, JOURNAL_MS);
   const list = query("list", { plate: typed });
   const unmatched = query("unmatched", {}, 30_000);
@@ -67,12 +72,16 @@ export function carView(text) {
   const entries = entriesOf(...items);
   const ticket = entries.find((it) => !isBlock(it));
   const { gates = [], changes = [] } = office().value ?? {};
-  const atGates = gates.flatMap(({ cars }) => cars).filter((car) => car.plate === plate);
+  const atGates = gates
+    .flatMap((it) => corrected(it.cars, it.corrections))
+    .filter((car) => car.plate === plate);
   refreshOnChange(plate, JSON.stringify([stays, atGates, changes[0]]));
-  const withFacts = (/** @type {JournalEvent} */ event) =>
-    [...atGates, own?.last].find(
+  const withFacts = (/** @type {JournalEvent} */ event) => ({
+    ...event,
+    ...[...atGates, event.correction ? undefined : own?.last].find(
       (it) => it?.time === event.time && it.type === event.type && it.gate === event.gate,
-    ) ?? event;
+    ),
+  });
   const events = past.value?.items.map(withFacts) ?? [];
   const last = events.find(passage);
   const exits = (unmatched.value?.items ?? []).filter(({ alike }) =>

@@ -6,7 +6,7 @@ import { t } from "../text/translate.js";
 import { openDialog } from "../widgets/dialog.js";
 import { entryFields, withEdits } from "./entry-fields.js";
 import { exchange, rowOf, showSaved } from "./entry-writes.js";
-import { applyToOthers, theseToo } from "./other-entries.js";
+import { forOthers, theseToo } from "./other-entries.js";
 
 /** @typedef {import("../api/documents.js").Entry} Entry */
 /** @typedef {import("../app/state.js").Values} Values */
@@ -75,8 +75,8 @@ export function entryForm(initial, typed, old) {
  */
 export async function saveEntry(initial, typed, seen) {
   const [old, wanted] = [seen.find((it) => it === initial), withEdits(initial, typed)];
-  const own = await exchange(old, wanted, seen);
-  const { answer, text } = await applyToOthers(offerFor(wanted, old), typed, own);
+  const { rows, text } = await forOthers(offerFor(wanted, old), typed);
+  const answer = await exchange(old, wanted, seen, rows);
   // Beside a later entry, the node does not keep one that has expired.
   const warnings = [...(answer.warnings ?? []), ...(hasExpired(wanted) ? ["entry_expired"] : [])];
   await showSaved(wanted.plate, { ...answer, warnings }, text);

@@ -96,10 +96,11 @@ export function pulse(gate, last) {
  * @param {number} gate
  * @param {Parameters<typeof blocksAt>[1]} entries Those that may be of this car.
  * @param {JournalEvent} [denial]
+ * @param {{missed_exit?: string | undefined}} [more] Further arguments.
  */
-function letIn(plate, gate, entries, denial) {
+function letIn(plate, gate, entries, denial, more) {
   return confirmIfBlocked(blocksAt(gate, entries), t("block.let_in"), async (reason) => {
-    const answer = await change("let_in", { plate, gate, reason, ...onlyFor(denial) });
+    const answer = await change("let_in", { plate, gate, reason, ...onlyFor(denial), ...more });
     const car = isUnread(plate) ? t("car.unread") : plateText({ plate });
     showDone(t("gate.let_in.done", { plate: car, gate: gateName(gate) }), answer);
     if (state.route.view === "car") location.hash = href("car", plate);
@@ -161,10 +162,7 @@ export function missedExitButton(denial) {
   return actionButton(
     `missed exit ${gate} ${plate} ${denial.plate}`,
     t("gate.missed_exit.end"),
-    async () => {
-      await change("remove", { plate });
-      await letIn(plateText(denial), gate, [listed], denial);
-    },
+    () => letIn(plateText(denial), gate, [listed], denial, { missed_exit: plate }),
     { class: "missed-exit" },
   );
 }

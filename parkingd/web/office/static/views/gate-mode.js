@@ -5,7 +5,7 @@ import { change } from "../api/client.js";
 import { nowMs, office } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
-import { gateName } from "../text/events.js";
+import { gateName, plateText } from "../text/events.js";
 import { localDate, localMs, localTime, moment, zoneName } from "../text/format.js";
 import { gateHoursText, hoursByMode } from "../text/hours.js";
 import { t } from "../text/translate.js";
@@ -21,7 +21,7 @@ import {
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 import { endOfDayMs } from "./entry-fields.js";
-import { blocksAt } from "./gate-actions.js";
+import { blocksAt, waitingCars } from "./gate-actions.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../app/state.js").Values} Values */
@@ -89,6 +89,7 @@ export function openModeDialog(gate) {
     body: ({ mode = current, duration }) => [
       radios,
       mode === "open" && blocksAt(gate.gate),
+      mode === "open" && waitingNote(gate),
       mode === "closed" && exitWarning(gate.gate),
       mode !== usual &&
         h(
@@ -113,6 +114,16 @@ export function openModeDialog(gate) {
  */
 export function gateNow(number) {
   return office().value?.gates.find(({ gate }) => gate === number);
+}
+
+/**
+ * Says that a hold records the denied car, which is wrong if its driver has left.
+ * @param {Gate} gate
+ */
+function waitingNote({ gate, has_barrier: hasBarrier }) {
+  const car = waitingCars().find((it) => it.gate === gate && it.type === "denied");
+  const text = car && hasBarrier && t("mode.open.waiting", { plate: plateText(car) });
+  return text && h("p", { key: "waiting" }, text);
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The first view: each gate with its last cars, then the count and the latest changes. */
 
-import { isLost, office, query } from "../api/queries.js";
+import { isLost, nowMs, office, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
 import { deviceHealth, devicesOf, roleName } from "../setup/device-health.js";
@@ -9,6 +9,7 @@ import {
   ago,
   clock,
   DAY_MS,
+  exactMoment,
   formatted,
   HOUR_MS,
   isToday,
@@ -23,6 +24,7 @@ import { actionButton, button, plateLink, withPlateLink } from "../widgets/contr
 import { icon } from "../widgets/icons.js";
 import { card, empty, loaded } from "../widgets/panels.js";
 import { carPicture } from "./car-picture.js";
+import { corrected } from "./corrections.js";
 import { countCard } from "./count.js";
 import {
   dismiss,
@@ -38,6 +40,10 @@ import { otherCarNote } from "./other-car.js";
 
 /** @typedef {import("../api/documents.js").Gate} Gate */
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+
+/** Somebody whose click got no answer reaches another node's page within this time. */
+const OPENED_SHOWN_MS = 120_000;
+const CLOCK_ERROR_MS = 200;
 
 export function gatesView() {
   return [
@@ -76,7 +82,9 @@ function admissionNote({ admit, admit_timetable: rows, admit_source: source, adm
 /** @param {Gate} gate */
 function gateCard(gate) {
   const name = gateName(gate.gate);
-  const [last, ...earlier] = gate.cars;
+  const [first, ...earlier] = corrected(gate.cars, gate.corrections);
+  // The node knows a waiting driver by the plate that was read.
+  const last = isWaiting(gate.cars[0]) ? gate.cars[0] : first;
   const waiting = isWaiting(last);
   const down = laneDown(gate.gate);
   const style = [
@@ -123,6 +131,7 @@ function gateCard(gate) {
       "div",
       { key: "notes" },
       otherCarNote(gate),
+      openedNote(gate),
       timetableNote(gate),
       overrideNote(gate),
       advice ?? (gate.mode_source !== "person" && earlierCars),
@@ -147,6 +156,22 @@ function dismissButton(last, name) {
       "aria-label": `${t("gate.dismiss")}: ${name}`,
     },
   );
+}
+
+/**
+ * Who has just pressed Open, and what the barrier has done. No car on the card shows that.
+ * @param {Gate} gate
+ */
+function openedNote({ gate, mode, last_opened: opened }) {
+  if (mode === "open") return null;
+  const pulse = office().value?.changes.find((it) => it.type === "gate_pulsed" && it.gate === gate);
+  if (!pulse || nowMs() - Date.parse(pulse.time) > OPENED_SHOWN_MS) return null;
+  const isConfirmed = opened && Date.parse(opened) >= Date.parse(pulse.time) - CLOCK_ERROR_MS;
+  const values = { name: pulse.by, time: exactMoment(pulse.time) };
+  const result = isConfirmed
+    ? t("gate.last_opened", { time: exactMoment(opened) })
+    : t("gate.unconfirmed");
+  return h("p.soft.small", { key: "opened" }, `${t("gate.pressed", values)} ${result}`);
 }
 
 /** @param {JournalEvent} denial If its plate is in doubt, the car's page has the choices. */

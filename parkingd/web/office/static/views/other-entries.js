@@ -1,14 +1,13 @@
 /** "These too": a holder's other plates and tags, when one entry is blocked, ended or removed. */
 
-import { get, RequestError } from "../api/client.js";
+import { get } from "../api/client.js";
 import { nowMs, query } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { endMs, entriesOf, entriesText, isBlock, startMs } from "../text/entries.js";
-import { remarksIn } from "../text/problems.js";
 import { t } from "../text/translate.js";
 import { choice } from "../widgets/controls.js";
 import { banner } from "../widgets/panels.js";
-import { batchesOf, failureText, rowOf, sendRows } from "./entry-writes.js";
+import { rowOf } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 /** @typedef {import("../api/documents.js").Entry} Entry */
@@ -103,30 +102,14 @@ export function theseToo(offer, typed) {
 }
 
 /**
- * Repeats a change for the selected plates. Call it only after that change has succeeded.
+ * The rows that repeat a change for the selected plates, and a sentence that reports them.
  * @param {Offer | undefined} offer
  * @param {Values} typed
- * @param {import("../api/documents.js").Change} first The answer to that change.
- * @returns {Promise<{answer: import("../api/documents.js").Change, text: string}>} That answer,
- *   which now names only the plates that remain valid, and a sentence about the changed ones.
  */
-export async function applyToOthers(offer, typed, first) {
+export async function forOthers(offer, typed) {
   const isSelected = (/** @type {ListedPlate} */ it) => typed[FIELD + it.plate];
   const selected = typed[FIELD] ? (await get("list")).items.filter(isSelected) : [];
-  if (!offer || selected.length === 0) return { answer: first, text: "" };
+  if (!offer || selected.length === 0) return { rows: [], text: "" };
   const rows = selected.flatMap((it) => offer.rowsFor(entriesOf(it).filter(ofHolders(offer.own))));
-  let last = first;
-  for (const batch of batchesOf(rows)) {
-    const answer = await sendRows(batch);
-    const [failure] = answer.failed;
-    const values = failure && { plate: batch[failure.line - 1]?.plate, why: failureText(failure) };
-    if (values) throw new RequestError(0, { reason: t("plates.others.failed", values) });
-    last = answer;
-  }
-  const remarks = [
-    ...remarksIn(first).filter(({ code }) => code !== "holder_has_others"),
-    ...remarksIn(last).filter(({ code }) => code === "holder_has_others"),
-  ];
-  const text = t("plates.others.done", { plates: named(selected.map((it) => it.plate)) });
-  return { answer: { warnings: remarks.map((it) => it.text), remarks }, text };
+  return { rows, text: t("plates.others.done", { plates: named(selected.map((it) => it.plate)) }) };
 }

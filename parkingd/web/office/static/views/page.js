@@ -22,6 +22,7 @@ import { reportView } from "./report.js";
 import { searchBox } from "./search.js";
 import { insecureView, linkView, SIGNED_IN_KEY, signInView } from "./sign-in.js";
 import { statusLine } from "./status.js";
+import { unknownClicksView } from "./unknown-clicks.js";
 import { soundButton, waitingText } from "./waiting.js";
 
 /** @typedef {import("../api/documents.js").Session} Session */
@@ -91,7 +92,7 @@ export function page() {
       zoneNote() && h("p.soft.small", { key: "zone" }, zoneNote()),
       content(argument),
     ),
-    state.dialog && dialogView(state.dialog),
+    state.dialog && dialogView(state.dialog, unknownClicksView()),
     noticeView(),
   ];
 }
@@ -140,6 +141,7 @@ function noticeView() {
   return h(
     "div.notices",
     { role: "status" },
+    !state.dialog && unknownClicksView(),
     notice &&
       banner(notice.tone, [
         h("b", {}, notice.text),

@@ -1,7 +1,7 @@
 /** What happened at the gates in a period, newest first. The address holds filters and page. */
 
 import { get } from "../api/client.js";
-import { nowMs, office, query } from "../api/queries.js";
+import { cached, nowMs, office } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
@@ -29,6 +29,7 @@ import {
 } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { banner, empty, heading, loaded, table } from "../widgets/panels.js";
+import { withCorrections } from "./corrections.js";
 import { plateWithHolder } from "./holders.js";
 
 /** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
@@ -78,7 +79,7 @@ export function passagesView(argument) {
     since && until && since >= until
       ? empty("warning", t("passages.backwards"))
       : loaded(
-          query("past", { ...args, ...(after && { after }) }, 30_000),
+          correctedPage({ ...args, ...(after && { after }) }),
           ({ items, next, ...coverage }) => [
             coverageNote(coverage),
             passageTable(rowsOf(items, args)),
@@ -100,6 +101,22 @@ export function passagesView(argument) {
     filterForm(filter, link),
     h("div.card.stack", {}, list),
   ];
+}
+
+/** @param {Values} args */
+function correctedPage(args) {
+  return cached(JSON.stringify(["passages", args]), 30_000, async () => {
+    const page = await get("past", args);
+    return { ...page, items: await shownEvents(page.items, args) };
+  });
+}
+
+/**
+ * @param {JournalEvent[]} events
+ * @param {Values} args What people did at a gate stays as they did it.
+ */
+function shownEvents(events, { manual, gate }) {
+  return manual ? events : withCorrections(events, gate);
 }
 
 /** @param {Coverage} coverage */
@@ -207,7 +224,7 @@ function passageTable(rows) {
           [what, person].filter(Boolean).join(": "),
           h(
             "p.soft.small",
-            { class: car && !event.used_by && event.limit === undefined && "wide" },
+            { class: car && !needsDetail(event) && "wide" },
             withPlateLink(detail ?? "", event.used_by),
           ),
         ],
@@ -216,6 +233,14 @@ function passageTable(rows) {
     rows,
     ({ event }) => `${event.time} ${event.plate}`,
   );
+}
+
+/**
+ * Whether even a phone must show the second line of a passage.
+ * @param {JournalEvent} event
+ */
+function needsDetail({ used_by: user, limit, correction, was_entry: wasEntry }) {
+  return Boolean(user || correction || wasEntry) || limit !== undefined;
 }
 
 /**
@@ -230,19 +255,21 @@ async function save(args) {
     page = await get("past", { ...args, limit: "1000", after: page.next });
     events.push(...page.items);
   }
-  const rows = rowsOf(events, args).map(({ event, gate, what, person, detail }) => {
-    const plate = passage(event) && plateText(event);
-    return [
-      localTime(event.time),
-      gate,
-      plate,
-      event.holder,
-      event.group,
-      what,
-      detail,
-      person ?? actor(event),
-    ];
-  });
+  const rows = rowsOf(await shownEvents(events, args), args).map(
+    ({ event, gate, what, person, detail }) => {
+      const plate = passage(event) && plateText(event);
+      return [
+        localTime(event.time),
+        gate,
+        plate,
+        event.holder,
+        event.group,
+        what,
+        detail,
+        person ?? actor(event),
+      ];
+    },
+  );
   const titles = t("passages.columns", { zone: zoneName() }).split(",");
   download(name, csvFile([titles, ...rows]));
 }

@@ -1,6 +1,6 @@
 /** The dialogs that remove a known plate, one of its entries, or the expired entries. */
 
-import { change, RequestError } from "../api/client.js";
+import { change, get, RequestError } from "../api/client.js";
 import { query } from "../api/queries.js";
 import { showDone } from "../app/actions.js";
 import { h } from "../app/dom.js";
@@ -17,8 +17,8 @@ import { groupKey } from "../text/groups.js";
 import { t } from "../text/translate.js";
 import { select } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
-import { exchange, showSaved } from "./entry-writes.js";
-import { applyToOthers, removalOffer, theseToo } from "./other-entries.js";
+import { exchange, rowOf, sendRows, showSaved } from "./entry-writes.js";
+import { forOthers, removalOffer, theseToo } from "./other-entries.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 /** @typedef {import("../api/documents.js").Entry} Entry */
@@ -41,15 +41,30 @@ export function openRemoveDialog(plate, seen, back) {
     confirm: t("form.remove"),
     style: "danger",
     submit: async (typed) => {
-      const own = await change("list_remove", { plate }).catch((error) => {
-        if (error instanceof RequestError && error.code === "not_listed") return {};
-        throw error;
-      });
-      const { answer, text } = await applyToOthers(offer, typed, own);
+      const { rows, text } = await forOthers(offer, typed);
+      const answer = await (rows.length > 0 ? removeWith(plate, rows) : removeAlone(plate));
       showDone([t("plates.removed", { plate }), text && h("p", {}, text)], answer);
     },
     back,
   });
+}
+
+/** @param {string} plate */
+function removeAlone(plate) {
+  return change("list_remove", { plate }).catch((error) => {
+    if (error instanceof RequestError && error.code === "not_listed") return {};
+    throw error;
+  });
+}
+
+/**
+ * Removes all entries of a plate, together with those of the holder's other plates.
+ * @param {string} plate
+ * @param {import("../api/documents.js").ListRow[]} others
+ */
+async function removeWith(plate, others) {
+  const entries = entriesOf(...(await get("list", { plate })).items);
+  return sendRows([], [...entries.map((it) => rowOf("drop", it)), ...others]);
 }
 
 /**
@@ -71,8 +86,8 @@ export function openRemoveEntryDialog(entry, seen, back) {
     confirm: label,
     style: "danger",
     submit: async (typed) => {
-      const own = await exchange(entry, undefined, seen);
-      const { answer, text } = await applyToOthers(offer, typed, own);
+      const { rows, text } = await forOthers(offer, typed);
+      const answer = await exchange(entry, undefined, seen, rows);
       await showSaved(entry.plate, answer, text);
     },
     back,

@@ -1,5 +1,6 @@
 /** The status line. It always has the same height, so that no warning moves a button. */
 
+import { linkWithClicks } from "../api/clicks.js";
 import { isLost, isSlow, office } from "../api/queries.js";
 import { h } from "../app/dom.js";
 import { formatted } from "../text/format.js";
@@ -8,12 +9,14 @@ import { t } from "../text/translate.js";
 import {
   adviceText,
   causeText,
+  conflicts,
   currentWarnings,
   isOperator,
   outage,
   toneOf,
   warningText,
 } from "../text/warnings.js";
+import { plateLink } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { icon } from "../widgets/icons.js";
 import { banner } from "../widgets/panels.js";
@@ -74,17 +77,23 @@ function warningBanner(warning) {
   return banner(toneOf(warning), [
     warning.severity === "critical" && h("p.bad.small", {}, t("status.critical")),
     h("p", {}, h("b", {}, warningText(warning)), cause && ` ${cause}`),
+    warning.code === "plate_conflict" &&
+      h(
+        "p.buttons",
+        {},
+        conflicts().map((plate) => plateLink({ plate })),
+      ),
     advice && h("p", {}, advice),
     technical([warning.text, warning.remedy], isOperator() && !advice),
   ]);
 }
 
 /** @param {Office} now */
-function otherNodes(now) {
+export function otherNodes(now) {
   return now.members
     .filter(({ name, office: url }) => name !== now.node && /^https?:/.test(url ?? ""))
     .map(({ name, office: url }) =>
-      h("a", { href: `${url}${location.hash}` }, t("status.go_to", { name })),
+      h("a", { href: linkWithClicks(url ?? "") }, t("status.go_to", { name })),
     );
 }
 

@@ -1,7 +1,7 @@
 /** Buttons, links and the fields of forms. */
 
 import { REASON_LENGTH_MAX } from "../api/choices.js";
-import { isLost, session } from "../api/queries.js";
+import { isBlind, session } from "../api/queries.js";
 import { run } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { href, state } from "../app/state.js";
@@ -28,7 +28,7 @@ export function mayChange() {
  */
 export function button(label, onClick, attributes = {}) {
   if (!mayChange()) return null;
-  const isOff = isLost();
+  const isOff = isBlind();
   const onclick = () => isOff || onClick();
   return h("button", { type: "button", "aria-disabled": isOff, onclick, ...attributes }, label);
 }

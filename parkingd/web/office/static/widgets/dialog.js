@@ -1,6 +1,6 @@
 /** The modal dialog: a form that stays open, with what was typed, until its action succeeds. */
 
-import { isLost } from "../api/queries.js";
+import { isBlind, isLost } from "../api/queries.js";
 import { run, showError } from "../app/actions.js";
 import { h } from "../app/dom.js";
 import { state, update } from "../app/state.js";
@@ -29,10 +29,13 @@ export function openDialog(dialog) {
   update({ dialog: Object.assign(Object.create(dialog), fresh) }); // A copy would freeze its getters.
 }
 
-/** @param {OpenDialog} dialog */
-export function dialogView(dialog) {
+/**
+ * @param {OpenDialog} dialog
+ * @param {Child} notes What the page must say although the dialog covers it.
+ */
+export function dialogView(dialog, notes) {
   const { id, submit } = dialog;
-  const isOff = isLost() && !dialog.needsNoNode;
+  const isOff = isBlind() && !dialog.needsNoNode;
   const close = () => state.dialog === dialog && update({ dialog: null });
   const oninput = (/** @type {Event} */ event) => {
     dialog.values = formValues(event);
@@ -50,7 +53,7 @@ export function dialogView(dialog) {
     run(id, () => submit(values).then(close), onError);
   };
   const waiting = { "aria-busy": state.pending.has(id), "aria-disabled": isOff };
-  const problem = isOff ? t("status.lost") : dialog.error;
+  const problem = isOff && isLost() ? t("status.lost") : dialog.error;
   const closer = { type: "button", onclick: close };
   return h(
     "dialog",
@@ -60,6 +63,7 @@ export function dialogView(dialog) {
       { oninput, onsubmit, tabindex: -1 },
       h("h2", { id: "dialog-title" }, dialog.title),
       dialog.body(dialog.values),
+      notes,
       problem && banner("bad", problem),
       h(
         "footer.buttons",

@@ -78,6 +78,48 @@ export const FRAME = {
   "status.no_warning": { en: "All warnings have ended.", de: "Alle Warnungen sind behoben." },
   "status.technical": { en: "Technical details", de: "Technische Details (englisch)" },
 
+  "status.conflicts": {
+    en: "{plates} is inside more than once.|These plates are inside more than once: {plates}",
+    de: "{plates} ist mehrfach anwesend.|Diese Kennzeichen sind mehrfach anwesend: {plates}",
+  },
+
+  // A click without an answer
+  "click.no_answer": { en: "No answer: {what}, {time}", de: "Keine Antwort: {what}, {time}" },
+  "click.pulse_gate": { en: "“Open” at {gate}", de: "„Öffnen“ an {gate}" },
+  "click.let_in": { en: "“Let in” at {gate}", de: "„Einlassen“ an {gate}" },
+  "click.dismiss": { en: "“Dismiss” at {gate}", de: "„Erledigt“ an {gate}" },
+  "click.set_mode": { en: "the new mode of {gate}", de: "die neue Betriebsart von {gate}" },
+  "click.other": { en: "your change", de: "Ihre Änderung" },
+  "click.unknown": {
+    en: "It may have taken effect. You will see here what has happened, as soon as a machine answers.",
+    de: "Die Aktion kann gewirkt haben. Sobald ein Rechner antwortet, sehen Sie hier, was geschehen ist.",
+  },
+  "click.not_opened": {
+    en: "No opening has been confirmed since then. Look at the barrier.",
+    de: "Seitdem wurde keine Öffnung bestätigt. Sehen Sie nach der Schranke.",
+  },
+  "click.waiting": {
+    en: "{plate} is still shown as waiting.",
+    de: "{plate} gilt noch als wartend.",
+  },
+  "click.last_car": {
+    en: "Last car: {plate} · {what} · {time}",
+    de: "Letztes Fahrzeug: {plate} · {what} · {time}",
+  },
+  "click.recorded": {
+    en: "Your click was recorded. To do the same once more, close this message first.",
+    de: "Ihre Aktion wurde erfasst. Um sie noch einmal auszuführen, schließen Sie erst diese Meldung.",
+  },
+  "click.not_found": {
+    en: "Your click is not confirmed. You can repeat it: it counts only once.",
+    de: "Ihre Aktion ist nicht bestätigt. Sie können sie wiederholen: Sie zählt nur einmal.",
+  },
+  "click.close": { en: "Close this message", de: "Diese Meldung schließen" },
+  "click.done_before": {
+    en: "Your earlier click was recorded, so nothing was done now. To do it once more, press again.",
+    de: "Ihre frühere Aktion war schon erfasst, daher geschah jetzt nichts. Für ein weiteres Mal drücken Sie erneut.",
+  },
+
   // Signing in
   "sign_in.title": { en: "Sign in to the office", de: "Im Büro anmelden" },
   "sign_in.password": { en: "Password", de: "Passwort" },

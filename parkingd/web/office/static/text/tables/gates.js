@@ -21,6 +21,18 @@ export const GATES = {
     en: "{gate}: the barrier has been opened.",
     de: "{gate}: Die Schranke wurde geöffnet.",
   },
+  "gate.pressed": {
+    en: "{name} pressed “Open” at {time}.",
+    de: "{name} drückte um {time} „Öffnen“.",
+  },
+  "gate.last_opened": {
+    en: "The barrier last opened at {time}.",
+    de: "Die Schranke öffnete zuletzt um {time}.",
+  },
+  "gate.unconfirmed": {
+    en: "The barrier has not confirmed it.",
+    de: "Die Schranke hat das nicht bestätigt.",
+  },
   "gate.let_in": { en: "Let this car in", de: "Einlassen" },
   "gate.let_in_as": { en: "Let in as {plate}", de: "Einlassen als {plate}" },
   "gate.dismiss": { en: "Dismiss", de: "Erledigt" },
@@ -63,6 +75,10 @@ export const GATES = {
   "mode.open.hint": {
     en: "The barrier stays up. Cars are still counted, but blocked cars get in too.",
     de: "Die Schranke bleibt oben. Fahrzeuge werden weiter gezählt, aber auch gesperrte kommen herein.",
+  },
+  "mode.open.waiting": {
+    en: "{plate} is waiting, and is recorded when the barrier opens. If it has left, press “Dismiss” first.",
+    de: "{plate} wartet und wird erfasst, sobald die Schranke öffnet. Ist das Fahrzeug weg, drücken Sie zuerst „Erledigt“.",
   },
   "mode.open.done": { en: "{gate} is held open.", de: "{gate} wird offen gehalten." },
   "mode.open.badge": { en: "Held open", de: "Daueroffen" },
@@ -137,6 +153,16 @@ export const GATES = {
     de: "Die Ausfahrt las den Transponder {plate}. Nur dieses Kennzeichen des Inhabers war eingefahren.",
   },
   "event.by": { en: "Recorded by {name}.", de: "Erfasst von {name}." },
+  "event.corrected": { en: "Corrected from {was}.", de: "Korrigiert, vorher {was}." },
+  "event.corrected.by": {
+    en: "Corrected from {was} by {name}.",
+    de: "Von {name} korrigiert, vorher {was}.",
+  },
+  "event.was_entry": { en: "Corrected from an entry.", de: "Korrigiert, vorher eine Einfahrt." },
+  "event.was_entry.by": {
+    en: "Corrected from an entry by {name}.",
+    de: "Von {name} korrigiert, vorher eine Einfahrt.",
+  },
   "event.no_entry": {
     en: "No car with this plate had come in.",
     de: "Zu diesem Kennzeichen gibt es keine Einfahrt.",
@@ -255,6 +281,10 @@ export const GATES = {
   "change.admitted": { en: "let {plate} in", de: "ließ {plate} ein" },
   "change.exited": { en: "recorded the exit of {plate}", de: "trug die Ausfahrt von {plate} ein" },
   "change.corrected": { en: "corrected {was} to {plate}", de: "korrigierte {was} zu {plate}" },
+  "change.correct_to_exit": {
+    en: "corrected an entry at {gate} to an exit",
+    de: "korrigierte eine Einfahrt an {gate} zu einer Ausfahrt",
+  },
   "change.removed": { en: "ended the stay of {plate}", de: "beendete den Aufenthalt von {plate}" },
   "change.same_holder": {
     en: "ended the stay of {plate}, because a tag or plate of the same holder had left",
@@ -513,8 +543,16 @@ export const GATES = {
     de: "Sein Platz zählt wieder als frei.",
   },
   "car.remove.stay": {
-    en: "The stay since {since} ({gate}) is wrong",
-    de: "Der Aufenthalt seit {since} ({gate}) ist falsch",
+    en: "Stay {number}, since {since}, is wrong",
+    de: "Aufenthalt {number}, seit {since}, ist falsch",
+  },
+  "car.remove.stay.hint": {
+    en: "{gate} · recorded on the machine {name}",
+    de: "{gate} · erfasst auf dem Rechner {name}",
+  },
+  "car.remove.was_exit.done": {
+    en: "The entry of {plate} now counts as an exit.",
+    de: "Die Einfahrt von {plate} zählt jetzt als Ausfahrt.",
   },
   "car.remove.was_exit": {
     en: "Its last entry was really an exit",

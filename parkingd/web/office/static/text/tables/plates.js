@@ -87,6 +87,10 @@ export const PLATES = {
     en: "This plate was saved, but not all the others. {plate}: {why}",
     de: "Dieses Kennzeichen wurde gespeichert, aber nicht alle anderen. {plate}: {why}",
   },
+  "plates.others.refused": {
+    en: "Nothing was saved. {plate}: {why}",
+    de: "Es wurde nichts gespeichert. {plate}: {why}",
+  },
   "plates.others.done": {
     en: "The same was done for {plates}.",
     de: "Dasselbe gilt für {plates}.",

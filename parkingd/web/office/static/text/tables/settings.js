@@ -141,10 +141,6 @@ export const SETTINGS = {
     en: "Kept free for the group’s known plates. Visitors cannot take them.",
     de: "Bleiben für die Kennzeichen der Gruppe frei und sind für Besucher gesperrt.",
   },
-  "group.spaces.saved": {
-    en: "The reserved spaces have been saved.",
-    de: "Die reservierten Plätze wurden gespeichert.",
-  },
   "group.limit": { en: "Limit", de: "Limit" },
   "group.limit.hint": {
     en: "How many of its cars may park at once. A further car is a visitor, and gets in only when visitors do. Empty: no limit.",
