@@ -6,7 +6,7 @@ This module must not import `parkingd.cli`, whose commands may name a verb that 
 import json
 from typing import Final
 
-from parkingd.carpark.api.arguments import Argument, Choice, Encoded, Number, Text
+from parkingd.carpark.api.arguments import PLATE, Argument, Choice, Encoded, Number, Text
 from parkingd.carpark.api.commands import VERBS, Verb
 
 PATH: Final = "parkingd/cli/grammar/verb_rows.py"
@@ -55,7 +55,7 @@ def _form(argument: Argument) -> str:
         case Number():
             return '"number"'
         case Text():
-            return '"text"'
+            return '"plate"' if argument.type is PLATE else '"text"'
         case Encoded(form):
             return json.dumps(form)
         case Choice(words):

@@ -16,6 +16,7 @@ _FORMS: Final[dict[str, tuple[dict[str, Any], str]]] = {
     "flag": ({"action": "store_true"}, ""),
     "number": ({"metavar": "N", "type": int}, ""),
     "text": ({"metavar": "TEXT"}, ""),
+    "plate": ({"metavar": "PLATE"}, ""),
     "passage": ({"metavar": "ID"}, ""),
     "fence": ({"metavar": "FENCE"}, ""),
     "dot": ({"metavar": "DOT"}, ", given as REPLICA:SEQ"),

@@ -43,24 +43,24 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("reason", "text", False, "The reason, for the journal", "none"),
         ("waiting", "text", False, "Act only if this denied car is still at the gate", "none"),
         ("denied_ms", "time", False, "The time of its denial, from `office`", "none"),
-        ("missed_exit", "text", False, "Another car that has left unseen; its stay ends too, or nothing is done", "none"),)),
+        ("missed_exit", "plate", False, "Another car that has left unseen; its stay ends too, or nothing is done", "none"),)),
     "import_rows": ("Import past entries and exits; duplicate rows are skipped", False, (
         ("rows", "cars", True, "The cars", "none"),)),
     "correct": ("Correct the plate of a car that is inside", True, (
-        ("old", "text", True, "The plate that was read", "none"),
-        ("new", "text", True, "The correct plate; refused if it is already inside", "none"),)),
+        ("old", "plate", True, "The plate that was read", "none"),
+        ("new", "plate", True, "The correct plate; refused if it is already inside", "none"),)),
     "correct_to_exit": ("Turn the last entry of a car into an exit", True, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),)),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),)),
     "remove": ("Remove a car that is no longer inside", True, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),
         ("dot", "dot", False, "Only this stay from `conflicts`; default: every stay of the plate that this node knows", "none"),
         ("exit", "dot", False, "The car's exit from `unmatched`; this also settles that exit", "none"),
         ("reason", "text", False, "The reason, for the journal", "none"),)),
     "forget_plate": ("Erase a plate on every node and in its backups", False, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),)),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),)),
     "vehicles": ("List the cars inside, and those probably gone", False, ()),
     "where": ("Show whether a car is inside", False, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),)),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),)),
     "search": ("Find cars by plate, holder, note or permit", False, (
         ("text", "text", True, "Part of a plate, a holder or a note; or a permit", "none"),
         ("limit", "number", False, "The maximum number of plates", "8"),)),
@@ -208,9 +208,9 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("name", "text", True, "The name that the journal shows", "none"),)),
     "list": ("The list of known plates", False, (
         ("group", "text", False, "The group of known plates", "none"),
-        ("plate", "text", False, "Only this car, with its `outlook`", "none"),)),
+        ("plate", "plate", False, "Only this car, with its `outlook`", "none"),)),
     "list_add": ("Add a ticket or a block to a plate, or change one", False, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),
         ("access", ("allow", "deny"), False, "Whether the car may come in; default: allow", "none"),
         ("until_ms", "time", False, "When the entry expires", "none"),
         ("group", "text", False, "The group of known plates", "none"),
@@ -231,16 +231,16 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("rows", "plates", True, "The entries", "none"),
         ("all_or_none", "flag", False, "Store no row if one fails", "False"),)),
     "list_move": ("Give the tickets of a known plate to another plate", False, (
-        ("old", "text", True, "The listed plate", "none"),
-        ("new", "text", True, "The plate that takes its place", "none"),)),
+        ("old", "plate", True, "The listed plate", "none"),
+        ("new", "plate", True, "The plate that takes its place", "none"),)),
     "list_remove": ("Take a plate off the list of known plates", False, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),
         ("period_ms", "time", False, "Only the entry with this start; a past time means the one in effect", "none"),
         ("only_group", "text", False, "Cancel only this group's booking with exactly that start", "none"),
         ("exact", "flag", False, "Keep the entries of this text with or without a region", "False"),
         ("group", "text", False, "Only the tickets of this group", "none"),)),
     "list_unblock": ("Lift the blocks of a plate", False, (
-        ("plate", "text", True, "The plate, in any spelling", "none"),
+        ("plate", "plate", True, "The plate, in any spelling", "none"),
         ("period_ms", "time", False, "Only the block with exactly this start", "none"),)),
     "list_remove_expired": ("Remove a batch of expired known plates; repeat until `created` is empty", False, (
         ("group", "text", False, "The group of known plates", "none"),

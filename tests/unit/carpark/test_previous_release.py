@@ -203,10 +203,11 @@ def test_a_new_member_is_preferred_because_it_gets_every_field(stage: Stage) -> 
     assert a.ask(Track("KA1", 1, ID), Entry).dot[0] == c.replica
 
 
-def test_an_old_member_takes_every_lane_command_but_dismiss(stage: Stage) -> None:
+def test_an_old_member_takes_no_command_that_its_form_would_change(stage: Stage) -> None:
     a, b = stage.found("a", "b")
     seem_old(b)
     a.disk.fail("disk full")
     assert a.ask(Track("KA1", 1, ID), Entry).dot[0] == b.replica
-    assert a.ask(DismissDriver(1, None), Failure).code == "storage_failed"
+    for command in (DismissDriver(1, None), LetIn("KA2", 1, None, missed_exit="KA1")):
+        assert a.ask(command, Failure).code == "storage_failed"
     assert (len(a.has_sent(OldDelegatedRequest)), a.has_sent(DelegatedRequest)) == (1, [])

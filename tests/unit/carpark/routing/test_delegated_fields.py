@@ -91,6 +91,14 @@ def test_a_waiting_driver_is_dismissed(pair, fail_disk):
     assert [waiting(a), waiting(b)] == [None, None]
 
 
+def test_both_steps_of_a_let_in_are_delegated(pair, fail_disk):
+    a, b = pair
+    a.track("KA1")
+    fail_disk(a)
+    a.ask(LetIn("KA2", 1, REQUEST, missed_exit="KA1"), Change)
+    assert [bool(b.node.state.stays.visible(it)) for it in ("KA1", "KA2")] == [False, True]
+
+
 def test_a_command_that_a_member_cannot_read_goes_to_the_next(stage):
     a, b, c = stage.found("a", "b", "c")
     a.disk.fail("disk full")
