@@ -151,6 +151,25 @@ def test_a_track_after_an_outage_counts_the_car_of_an_unanswered_enter_once(stag
     assert [it.plate for it in gary.journal if it.type in ("admitted", "entered")] == ["KA10"]
 
 
+def test_a_retry_at_another_gate_names_the_gate_of_the_first_attempt(stage):
+    (gary,) = stage.found("gary")
+    gary.track("KA10", b"1" * 16, gate=1)
+    assert gary.ask(Track("KA10", 2, b"1" * 16), Entry).gate == 1
+
+
+def test_the_retry_of_a_second_exit_reading_ends_no_later_stay(stage):
+    (gary,) = stage.found("gary")
+    gary.track("KA10")
+    gary.exit("KA10", gate=2)
+    gary.exit("KA10", b"2" * 16, gate=2)
+    stage.pass_ms(60_000)
+    gary.track("KA10")
+
+    retry = gary.ask(RecordExit("KA10", 2, b"2" * 16), Exit)
+    assert (retry.gate, retry.warnings) == (2, ("repeated", "read_again"))
+    assert gary.node.state.inside == 1
+
+
 def test_the_id_of_a_track_admits_no_car(stage):
     (gary,) = stage.found("gary")
     gary.track("KA10", b"1" * 16)

@@ -127,6 +127,19 @@ def test_of_the_queued_requests_of_a_client_that_left_only_the_reading_is_perfor
     assert not a.shown("KA2")
 
 
+def test_a_short_pause_makes_no_request_late() -> None:
+    stage, a, _ = found("strong")
+    a.reaches_etcd = False
+    a.submit(ReadLot())  # Its round holds up the others.
+    untimed = a.submit(AskToEnter("KA2", 1, REQUEST), arrived_ms=stage.mono_ms)
+    a.pause()
+    stage.pass_ms(UNATTENDED_MS // 2)
+    a.reaches_etcd = True
+    a.wake(sockets_first=False)
+    stage.pass_ms(3_000)
+    assert a.answer(untimed).decision == "admitted"
+
+
 def test_requests_that_wait_for_etcd_during_a_pause_are_late() -> None:
     stage, a, b = found("strong")
     a.reaches_etcd = False
