@@ -7,10 +7,12 @@ import pytest
 
 from parkingd.carpark.api.commands import (
     AskToEnter,
+    BackOut,
     LetIn,
     ListPlate,
     RecordExit,
     SetLimit,
+    SetMode,
     SetRule,
     Track,
 )
@@ -168,6 +170,20 @@ def test_the_retry_of_a_second_exit_reading_ends_no_later_stay(stage):
     retry = gary.ask(RecordExit("KA10", 2, b"2" * 16), Exit)
     assert (retry.gate, retry.warnings) == (2, ("repeated", "read_again"))
     assert gary.node.state.inside == 1
+
+
+def test_a_back_out_withdraws_an_admission_whose_retry_the_other_side_has_denied(stage):
+    gary, harry = stage.found("gary", "harry")
+    stage.partition("harry")
+    stage.pass_ms(10_000)
+    harry.ask(SetMode(1, "closed", None), Change)
+    command = AskToEnter("KA10", 1, b"1" * 16)
+    assert [it.ask(command, Decision).reason for it in (gary, harry)] == ["ok", "gate_closed"]
+
+    gary.ask(BackOut("KA10", 1, None), Change)
+    stage.heal()
+    stage.pass_ms(10_000)
+    assert [it.node.state.inside for it in (gary, harry)] == [0, 0]
 
 
 def test_the_id_of_a_track_admits_no_car(stage):
