@@ -110,3 +110,9 @@ def test_a_barrier_remembers_only_its_last_cars() -> None:
     assert cars.car_of((), is_again=True) is latest
     assert cars.car_of(tags[1], is_again=True) is second
     assert cars.car_of(tags[0], is_again=True) is not oldest
+
+
+def test_a_new_opening_without_tags_is_not_for_the_car_before():
+    cars = RecentCars()
+    before = cars.car_of((plate_tag("KA1"),), is_again=False)
+    assert cars.car_of((), is_again=False) is not before
