@@ -29,6 +29,7 @@ from parkingd.core.lot.access import Access, Grant, named
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 
 def listed(current: Access, command: commands.AccessRead) -> TokenList | UserList:
@@ -58,12 +59,8 @@ class AccessChanges:
         """Validate a change of tokens or accounts, and write it to the replicated registers."""
         current = Access(self._shared.replica.state.metadata.access)
         match command:
-            case commands.AddToken(name=name, role=role, token=token):
-                grant = access.token_grant(access.digest_of(token), name, role)
-                refusal = _name_refusal(current, name, command.in_file)
-                return (
-                    refusal or self._add(current, command, [grant], now) or Token(name, role, token)
-                )
+            case commands.AddToken():
+                return self._add_token(current, command, now)
             case commands.AdoptTokens():
                 return self._adopt(current, command, now)
             case commands.AddUser() | commands.LinkUser():
@@ -82,6 +79,19 @@ class AccessChanges:
                 return Change((), (), what="this node accepts all tokens and accounts again")
             case _:
                 assert_never(command)
+
+    def _add_token(self, current: Access, command: commands.AddToken, now: Now) -> Outcome:
+        """Create the token. A retry has the same secret on every node, and so the same register."""
+        name, role, secret = command.name, command.role, command.token
+        grant = access.token_grant(access.digest_of(secret), name, role)
+        if grant.id in current.removed:
+            reason = f"this request has created the token {name}, which was removed since"
+            return Failure(ErrorCode.REQUEST_REUSED, reason, "omit --request-id, or use a new id")
+        created_ms = first.created_ms if (first := current.grants.get(grant.id)) else None
+        if created_ms and self._shared.event_time_ms(now) - created_ms < REQUEST_MEMORY_MS:
+            return Token(name, role, secret)
+        refusal = _name_refusal(current, name, command.in_file)
+        return refusal or self._add(current, command, [grant], now) or Token(name, role, secret)
 
     def _adopt(self, current: Access, command: commands.AdoptTokens, now: Now) -> Outcome:
         new = [

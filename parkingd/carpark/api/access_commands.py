@@ -33,6 +33,8 @@ class AddToken(Attributed):
     role: str
     token: str = field(default="", repr=False)
     in_file: tuple[Grant, ...] = ()
+    request: bytes | None = field(default=None, repr=False)
+    """The daemon derives ``token`` from it, so no event may carry it."""
 
 
 @frozen

@@ -508,6 +508,7 @@ class ListPlate(Attributed):
     """Whether the row is a new entry in any case."""
     only_group: str = ""
     """Add a booking of this group. ``period_ms`` then names a booking that it replaces."""
+    request: bytes | None = None
 
 
 @frozen
@@ -995,6 +996,7 @@ def _prepare_list_add(fields: Fields) -> Fields:
         "replaces_all": replaces_all,
         "keeps_rest": keeps_rest,
         "only_group": only_group,
+        "request": fields["request"],
     }
 
 
@@ -1157,7 +1159,7 @@ VERBS: Final = {verb.name: verb for verb in (
          (_PLATE, *ENTRY_ARGUMENTS, _PERIOD,
           Argument("replace", types.FLAG, "Clear absent fields; drop the other tickets or blocks"),
           Argument("keep_rest", types.FLAG, "Always add an entry"),
-          Argument("only_group", types.NAMED_GROUP, "Book for this group", default="")),
+          Argument("only_group", types.NAMED_GROUP, "Book for this group", default=""), _REQUEST),
          changes=True, prepare=_prepare_list_add),
     Verb("list_rows", ListPlates, "Put many plates on the list of known plates", "ImportResult",
          _STAFF,
@@ -1190,7 +1192,7 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("tokens", access.ReadTokens, "List the tokens of the car park and of this node's file",
          "TokenList", _OPERATORS, needs_quorum=False),
     _granting("token_add", access.AddToken, "Create a token; only this response shows it", "Token",
-              _NAME, required("role", Choice(ROLES), "What the token may do")),
+              _NAME, required("role", Choice(ROLES), "What the token may do"), _REQUEST),
     _granting("token_adopt", access.AdoptTokens, "Replicate the tokens of a token file", "Change",
               required("file", nonempty_text(TOKEN_FILE_BYTES_MAX), "The text of the file")),
     Verb("token_remove", access.RemoveToken, "Remove every token of this name for good",

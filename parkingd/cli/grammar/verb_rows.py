@@ -209,7 +209,7 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
     "list": ("The list of known plates", False, (
         ("group", "text", False, "The group of known plates", "none"),
         ("plate", "plate", False, "Only this car, with its `outlook`", "none"),)),
-    "list_add": ("Add a ticket or a block to a plate, or change one", False, (
+    "list_add": ("Add a ticket or a block to a plate, or change one", True, (
         ("plate", "plate", True, "The plate, in any spelling", "none"),
         ("access", ("allow", "deny"), False, "Whether the car may come in; default: allow", "none"),
         ("until_ms", "time", False, "When the entry expires", "none"),
@@ -246,7 +246,7 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
         ("group", "text", False, "The group of known plates", "none"),
         ("until_ms", "time", False, "Only those that had expired by then", "none"),)),
     "tokens": ("List the tokens of the car park and of this node's file", False, ()),
-    "token_add": ("Create a token; only this response shows it", False, (
+    "token_add": ("Create a token; only this response shows it", True, (
         ("name", "text", True, "The name that the journal shows", "none"),
         ("role", ("read", "lane", "attendant", "operator"), True, "What the token may do", "none"),)),
     "token_adopt": ("Replicate the tokens of a token file", False, (

@@ -21,7 +21,7 @@ def listed_by(event: Event) -> Listed | None:
     origin, seq, time, body = event
     if not isinstance(body, Listing) or body.access == ACCESS_NONE:
         return None
-    plate, access, _, until, group, reason, terms, _ = body
+    plate, access, _, until, group, reason, terms, _, _ = body
     return Listed(seq, origin, time, plate, access, until, group, reason, terms)
 
 

@@ -13,6 +13,7 @@ from parkingd.carpark.reconcile.disputed_passages import DisputedPassages
 from parkingd.carpark.reconcile.disputed_rereads import DisputedRereads
 from parkingd.carpark.reconcile.late_stand_ins import LateStandIns
 from parkingd.carpark.reconcile.restamping import Restamping
+from parkingd.carpark.reconcile.twin_entries import TwinEntries
 from parkingd.core.events.kinds import FLAG_ADMITTED, Correction, Enter, Removal
 from parkingd.core.time.ids import Now
 from parkingd.node.cluster.cluster import Cluster
@@ -35,6 +36,7 @@ class RecordKeeping:
         self._restamping = Restamping(shared, may_mint)
         self._disputed_passages = DisputedPassages(shared, may_mint)
         self._disputed_rereads = DisputedRereads(shared, may_mint)
+        self._twin_entries = TwinEntries(shared, may_mint)
         self._spelling_erasure = SpellingErasure(shared, may_mint)
 
     def on_events(self, events: Events, on_readmission: Callable[[], None], now: Now) -> None:
@@ -72,4 +74,5 @@ class RecordKeeping:
         self._disputed_rereads.tick(now)
         self._disputed_passages.tick(now)
         self.late_stand_ins.tick(now)
+        self._twin_entries.tick(now)
         self._spelling_erasure.tick(now)

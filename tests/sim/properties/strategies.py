@@ -232,6 +232,7 @@ bodies: dict[type, st.SearchStrategy[ev.Body]] = {
         texts,
         terms,
         texts,
+        requests,
     ),
 }
 events = every_field(ev.Event, replicas, seqs, times, st.one_of(*bodies.values()))

@@ -78,7 +78,7 @@ def test_fields_that_a_newer_node_appended_to_an_event_are_ignored_or_kept(kind:
             ev.Removal: 11,
             ev.Correction: 12,
             ev.Setting: 9,
-            ev.Listing: 10,
+            ev.Listing: 11,
         }.get(type(body), 0)
         defaults = {
             ev.Enter: {5: [], 8: 0},

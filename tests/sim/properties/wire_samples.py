@@ -307,6 +307,7 @@ LATER_BODIES: dict[str, ev.Body] = {
     "event/Exit/holder": ev.Exit("AB12", 2, None, holder="Ann"),
     "event/Removal/by": ev.Removal("AB12", CAUSE, by="anna"),
     "event/Listing/by": ev.Listing("AB12", ev.ACCESS_ALLOWED, by="anna"),
+    "event/Listing/request": ev.Listing("AB12", ev.ACCESS_ALLOWED, request=CAUSE),
     "event/Setting/secret": ev.Setting("pABCDEFGHIJKLM", 1, None, by="anna", secret="a hash"),
 }
 """Events with fields that were added later, which those of `BODIES` lack."""

@@ -3,7 +3,13 @@
 from typing import Final
 
 from parkingd.core.events.erased import erased_key
-from parkingd.core.events.records import VERB_ENTER, VERB_REREAD, VERB_TRACK, RequestEffect
+from parkingd.core.events.records import (
+    VERB_ENTER,
+    VERB_LIST,
+    VERB_REREAD,
+    VERB_TRACK,
+    RequestEffect,
+)
 from parkingd.core.plates.normalization import is_unreadable, without_region
 from parkingd.core.plates.similarity import folded, may_be_misreadings
 from parkingd.core.state.lot_state import LotState
@@ -32,6 +38,15 @@ def repeated(
     is_same_text = without_region(effect.plate) == without_region(subject)
     is_same = is_same_text or effect.plate == erased_key(subject)
     return effect if is_same and effect.verb == verb else _reused()
+
+
+def repeated_listing(
+    state: LotState, request: bytes | None, key: str
+) -> RequestEffect | Failure | None:
+    """Like `repeated`, for a `list_add`. One that has not written exactly one entry is remembered
+    by a `removals.remembered_id`."""
+    effect = repeated(state, request, VERB_LIST, key)
+    return repeated(state, request, VERB_REREAD, key) if isinstance(effect, Failure) else effect
 
 
 def repeated_reading(
