@@ -13,6 +13,7 @@ from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
 from parkingd.carpark.api import document_shapes, outcomes
+from parkingd.carpark.api.denials import DECISIONS, REASONS
 from parkingd.core.lot.gates import FencingToken
 from parkingd.formats.documents.document_values import SPARSE_COLUMNS
 from parkingd.formats.documents.documents import form_or_type, json_fields
@@ -63,6 +64,12 @@ _DECLARATIONS: Final = {
     "Status.root": "root: str | None",
     "Status.warnings": "warnings: tuple[str, ...] = ()",
 }
+
+_WORDS: Final = {
+    "Decision.decision": ("DecisionWord", DECISIONS),
+    "Decision.reason": ("DecisionReason", REASONS),
+}
+"""The texts that are declared as a `Literal`, with its name and its words."""
 
 _TRUE_IF: Final = {
     "Decision": ('self.decision == "admitted"', "the car was admitted"),
@@ -117,6 +124,8 @@ class _Module:
                 lines[place] = f"items: tuple[{self._type(document_shapes.ITEMS[record])}, ...]"
                 continue
             annotation = "int" if key.is_count else self._type(hint)
+            if words := _WORDS.get(f"{name}.{place}"):
+                annotation = self._add_words(*words)
             default = parameters[field].default
             is_optional = key.omit_empty and default is inspect.Parameter.empty
             line = f"{inner}: {annotation}{_default(annotation, None if is_optional else default)}"

@@ -32,6 +32,10 @@ class Denial(StrEnum):
     NOT_READY = "not_ready"
 
 
+DECISIONS: Final = ("admitted", "denied")
+REASONS: Final = ("ok", *Denial)
+"""The values of ``decision`` and ``reason`` in a `Decision`."""
+
 UNDECIDED: Final = (Denial.NO_OWNER, Denial.NOT_READY)
 """The denials that mean that no owner decided in time. A retry may get a different answer."""
 
