@@ -1,62 +1,34 @@
 """Answers as typed objects: the JSON objects of `parkingd-ctl --json`, field by field.
 
-A time is a `datetime` in UTC, and a list is a tuple. `docs/reference/json.md` describes the fields.
-A field that the daemon does not send has its default, and an unknown field is ignored.
+They are frozen dataclasses. A time is a `datetime` in UTC, and a list is a tuple.
+`docs/reference/json.md` describes the fields. A field that the daemon does not send has its
+default, and an unknown field is ignored.
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, field, fields, is_dataclass
+from collections.abc import Mapping
 from datetime import datetime
-from functools import cache
-from types import UnionType
-from typing import (
-    Any,
-    Final,
-    cast,
-    get_args,
-    get_origin,
-    get_type_hints,
-)
+from typing import Any
 
-from parkingd.peers.secrets.invitation import joining_command
-
-Dot = tuple[str, int]
-"""The id of an event: a replica and a sequence number."""
-
-Fence = tuple[int, str, str]
-"""Epoch, score and owner. Of two fences of one gate, the greater is the later one."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Answer:
-    """The fields that every answer has."""
-
-    node: str
-    """The node that answered."""
-    at: datetime
-    """The time of the answer."""
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ListAnswer[T](Answer):
-    """An answer with a list of ``items``. It supports iteration, `len` and indexing."""
-
-    items: tuple[T, ...]
-
-    def __iter__(self) -> Iterator[T]:
-        return iter(self.items)
-
-    def __len__(self) -> int:
-        return len(self.items)
-
-    def __getitem__(self, place: int) -> T:
-        return self.items[place]
-
+from parkingd.client.lane_answers import Answer as Answer
+from parkingd.client.lane_answers import Decision as Decision
+from parkingd.client.lane_answers import DecisionReason as DecisionReason
+from parkingd.client.lane_answers import DecisionWord as DecisionWord
+from parkingd.client.lane_answers import Dot as Dot
+from parkingd.client.lane_answers import Exit as Exit
+from parkingd.client.lane_answers import Fence as Fence
+from parkingd.client.lane_answers import ListAnswer as ListAnswer
+from parkingd.client.lane_answers import Stay as Stay
+from parkingd.client.lane_answers import UnmatchedExit as UnmatchedExit
+from parkingd.client.lane_answers import UnmatchedList as UnmatchedList
+from parkingd.client.lane_answers import Vehicle as Vehicle
+from parkingd.client.lane_answers import VehicleList as VehicleList
+from parkingd.client.records import Record
+from parkingd.client.records import answer_of as answer_of
+from parkingd.formats.documents.document_values import ENVELOPE
 
 # --- generated from parkingd.carpark.api.outcomes by python -m tools.docs: do not edit
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Entry(Answer):
     """A car was recorded as inside."""
 
@@ -67,31 +39,7 @@ class Entry(Answer):
     warnings: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Decision(Answer):
-    """The decision of a gate's owner about a car, or the reason why no owner decided. It is true if
-    the car was admitted."""
-
-    decision: str
-    reason: str
-    plate: str
-    gate: int
-    epoch: int | None
-    owner: str | None
-    free: int | None
-    fence: Fence | None = None
-    warnings: tuple[str, ...] = ()
-    hint: str = ""
-    group: str = ""
-    request: str | None = None
-    barrier: str | None = None
-
-    def __bool__(self) -> bool:
-        return self.decision == "admitted"
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class WeeklyHours:
+class WeeklyHours(Record):
     """The days and hours at which a mode applies."""
 
     value: str
@@ -100,8 +48,7 @@ class WeeklyHours:
     zone: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Gate:
+class Gate(Record):
     """One gate as this node sees it."""
 
     gate: int
@@ -119,36 +66,20 @@ class Gate:
     timetable: tuple[WeeklyHours, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class GateList(ListAnswer[Gate]):
     """All gates, by number."""
 
     items: tuple[Gate, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Exit(Answer):
-    """A car was recorded as gone."""
-
-    plate: str
-    gate: int
-    matched: str
-    stay_s: float | None
-    dot: Dot
-    warnings: tuple[str, ...] = ()
-    barrier: str | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class HolidayRow:
+class HolidayRow(Record):
     """Consecutive holidays."""
 
     first: str
     last: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Thresholds:
+class Thresholds(Record):
     """When a lot becomes almost full or full, and when it ceases to be, in percent of the
     spaces."""
 
@@ -158,8 +89,7 @@ class Thresholds:
     full_clear: int = 100
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GroupSpaces:
+class GroupSpaces(Record):
     """A group with reserved spaces."""
 
     group: str
@@ -167,8 +97,7 @@ class GroupSpaces:
     inside: int
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class CountParts:
+class CountParts(Record):
     """The parts of the count: ``inside`` is ``recorded - probably_gone + without_plate``."""
 
     recorded: int = 0
@@ -180,8 +109,7 @@ class CountParts:
     loop_errors_add_up: bool = False
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GroupLimit:
+class GroupLimit(Record):
     """A group with a limit."""
 
     group: str
@@ -191,8 +119,7 @@ class GroupLimit:
     freed: int = 0
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class LotCounts:
+class LotCounts(Record):
     """The occupancy of the lot, and the state that signs show."""
 
     lot: str
@@ -213,10 +140,10 @@ class LotCounts:
     closed_to_visitors: bool = False
     needs_version: str | None = None
     thresholds: Thresholds | None = None
-    kept: Mapping[str, int] = field(default_factory=dict)
+    kept: Mapping[str, int] = {}
     groups: tuple[GroupSpaces, ...] = ()
     free_for_all: int | None = None
-    gate_names: Mapping[str, str] = field(default_factory=dict)
+    gate_names: Mapping[str, str] = {}
     time_zone: str | None = None
     time_zone_rule: str | None = None
     conflicts: int
@@ -226,44 +153,7 @@ class LotCounts:
     limits: tuple[GroupLimit, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Stay:
-    """A car that is inside."""
-
-    plate: str
-    since: datetime
-    gate: int
-    entered_at_node: str
-    dot: Dot
-    conflict: bool
-    text: str | None = None
-    settle: str | None = None
-    probably_gone: bool | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class VehicleList(ListAnswer[Stay]):
-    """All cars that are inside, one item per stay."""
-
-    items: tuple[Stay, ...]
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Vehicle(ListAnswer[Stay]):
-    """The stays of one plate. It is true if the car is inside."""
-
-    plate: str
-    inside: bool
-    items: tuple[Stay, ...]
-    warnings: tuple[str, ...] = ()
-
-    def __bool__(self) -> bool:
-        return self.inside
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ConflictStay:
+class ConflictStay(Record):
     """One of the stays of a plate that is inside more than once."""
 
     since: datetime
@@ -273,43 +163,20 @@ class ConflictStay:
     settle: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Conflict:
+class Conflict(Record):
     """A plate that is inside more than once."""
 
     plate: str
     stays: tuple[ConflictStay, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class ConflictList(ListAnswer[Conflict]):
     """The plates that are inside more than once, each with its stays."""
 
     items: tuple[Conflict, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UnmatchedExit:
-    """An exit that matched no car, and the cars inside with similar plates."""
-
-    plate: str
-    time: datetime
-    gate: int
-    node: str
-    dot: Dot
-    alike: tuple[Stay, ...]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UnmatchedList(ListAnswer[UnmatchedExit]):
-    """Exits that matched no car and are not settled."""
-
-    items: tuple[UnmatchedExit, ...]
-    warnings: tuple[str, ...] = ()
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class LaterPeriod:
+class LaterPeriod(Record):
     """A ticket or a block of a known plate."""
 
     access: str
@@ -326,8 +193,7 @@ class LaterPeriod:
     is_booking: bool | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Booking:
+class Booking(Record):
     """What a `list_add` with ``only_group`` has asked for. Its start names the booking."""
 
     group: str
@@ -336,8 +202,7 @@ class Booking:
     is_complete: bool
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ListedPlate:
+class ListedPlate(Record):
     """A known plate, with the entry that decides now, or else its next or last ticket."""
 
     plate: str
@@ -362,8 +227,7 @@ class ListedPlate:
     is_inside: bool | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Outlook:
+class Outlook(Record):
     """What the list of known plates means for one car."""
 
     state: str
@@ -371,7 +235,6 @@ class Outlook:
     next_state: str | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class PlateList(ListAnswer[ListedPlate]):
     """The list of known plates."""
 
@@ -379,8 +242,7 @@ class PlateList(ListAnswer[ListedPlate]):
     outlook: Outlook | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Member:
+class Member(Record):
     """One member as this node sees it."""
 
     name: str
@@ -396,15 +258,13 @@ class Member:
     synced_s: float | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class MemberList(ListAnswer[Member]):
     """The node itself first, then the other members by name."""
 
     items: tuple[Member, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GateCounts:
+class GateCounts(Record):
     """The object ``gates`` of `Status`."""
 
     total: int
@@ -413,16 +273,14 @@ class GateCounts:
     contested: tuple[int, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class VersionNodes:
+class VersionNodes(Record):
     """The nodes that run one version."""
 
     version: str
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Majority:
+class Majority(Record):
     """The quorum of the admission mode `strong`, as this node sees it."""
 
     heard: bool
@@ -431,23 +289,20 @@ class Majority:
     exits_waiting: int
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Verdict:
+class Verdict(Record):
     """Whether an operator has to act."""
 
     state: str
     text: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class PastState:
+class PastState(Record):
     """Whether this node has the journal lines and the counts of the other nodes."""
 
     complete: bool
     text: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Status(Answer):
     """The state of this node and its cluster."""
 
@@ -471,26 +326,23 @@ class Status(Answer):
     verdict: Verdict | None = None
     past: PastState | None = None
     failover: Verdict | None = None
-    address_roles: Mapping[str, str] = field(default_factory=dict)
+    address_roles: Mapping[str, str] = {}
     isolated_s: float | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Isolation(Answer):
     """Whether `isolate` cuts this node off from its peers."""
 
     isolated_s: float | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class EqualNodes:
+class EqualNodes(Record):
     """Nodes whose states are equal."""
 
     root: str
     nodes: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Digest(ListAnswer[EqualNodes]):
     """The state checksums of all members, and the members that did not answer."""
 
@@ -498,8 +350,7 @@ class Digest(ListAnswer[EqualNodes]):
     unreachable: tuple[str, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Replica:
+class Replica(Record):
     """The replica of one node, as that node has last reported it."""
 
     name: str
@@ -509,12 +360,11 @@ class Replica:
     lacks: int | None = None
     age_s: float | None = None
     root: str | None = None
-    vector: Mapping[str, int] = field(default_factory=dict)
-    missing: Mapping[str, int] = field(default_factory=dict)
+    vector: Mapping[str, int] = {}
+    missing: Mapping[str, int] = {}
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Delivery:
+class Delivery(Record):
     """Consecutive events of one origin that reached the answering node by the same path."""
 
     origin: str
@@ -525,15 +375,13 @@ class Delivery:
     age_s: float
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Retained:
+class Retained(Record):
     """Data that is kept until the disk of every member has it."""
 
     kept: int
     waits_for: Mapping[str, int]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class ReplicaList(ListAnswer[Replica]):
     """The version vectors of all nodes by name, how events arrive here, and what is kept."""
 
@@ -546,8 +394,7 @@ class ReplicaList(ListAnswer[Replica]):
     tombstones: Retained
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Candidate:
+class Candidate(Record):
     """One address that discovery proposed."""
 
     source: str
@@ -557,15 +404,13 @@ class Candidate:
     detail: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class CandidateList(ListAnswer[Candidate]):
     """The addresses that discovery found, with the state of each."""
 
     items: tuple[Candidate, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class DeviceRefusal:
+class DeviceRefusal(Record):
     """The last message of a device that a node has refused."""
 
     time: datetime
@@ -577,8 +422,7 @@ class DeviceRefusal:
     ongoing: bool
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class IgnoredRow:
+class IgnoredRow(Record):
     """The readings of a camera that were ignored for one cause."""
 
     cause: str
@@ -587,8 +431,7 @@ class IgnoredRow:
     time: datetime
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Camera:
+class Camera(Record):
     """One camera, or a refused sender that may be one. `forget` clears the plate and message."""
 
     name: str
@@ -610,15 +453,13 @@ class Camera:
     ignored: tuple[IgnoredRow, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class CameraList(ListAnswer[Camera]):
     """The cameras of all nodes."""
 
     items: tuple[Camera, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Remark:
+class Remark(Record):
     """A sentence of the answer, with a code and values from which a program can translate it."""
 
     code: str
@@ -626,8 +467,7 @@ class Remark:
     values: Mapping[str, str | int]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Device:
+class Device(Record):
     """One device, as one node sees it."""
 
     device: str
@@ -640,15 +480,13 @@ class Device:
     time: datetime | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class DeviceList(ListAnswer[Device]):
     """All devices, with one row for each node."""
 
     items: tuple[Device, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class DeviceChange:
+class DeviceChange(Record):
     """What `devices apply` does to one table."""
 
     device: str
@@ -656,7 +494,6 @@ class DeviceChange:
     what: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class DeviceChangeList(ListAnswer[DeviceChange]):
     """The tables that differ from those of the car park."""
 
@@ -667,8 +504,7 @@ class DeviceChangeList(ListAnswer[DeviceChange]):
     removed: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class DeviceTable:
+class DeviceTable(Record):
     """One table of the file of devices."""
 
     name: str
@@ -676,7 +512,6 @@ class DeviceTable:
     has_password: bool
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class DeviceFile(Answer):
     """The devices as `devices apply` reads them."""
 
@@ -684,8 +519,7 @@ class DeviceFile(Answer):
     tables: tuple[DeviceTable, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class EndpointRow:
+class EndpointRow(Record):
     """The last contact of one node with a barrier, a sign or the MQTT broker."""
 
     name: str
@@ -696,15 +530,13 @@ class EndpointRow:
     checked: datetime | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class EndpointList(ListAnswer[EndpointRow]):
     """The state of a device at every node."""
 
     items: tuple[EndpointRow, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class RecipientRow:
+class RecipientRow(Record):
     """A recipient of notifications, and the last attempt to reach it. Its URL is never shown."""
 
     name: str
@@ -719,15 +551,13 @@ class RecipientRow:
     waiting: bool = False
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class RecipientList(ListAnswer[RecipientRow]):
     """The recipients of notifications."""
 
     items: tuple[RecipientRow, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Setting:
+class Setting(Record):
     """One setting of the lot, and its last change."""
 
     key: str
@@ -740,14 +570,12 @@ class Setting:
     until: datetime | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class SettingList(ListAnswer[Setting]):
     """All settings in a fixed order, the modes and names of gates at the end."""
 
     items: tuple[Setting, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Token(Answer):
     """A new token. No node can show it again."""
 
@@ -756,8 +584,7 @@ class Token(Answer):
     token: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class TokenRow:
+class TokenRow(Record):
     """One token, without its secret."""
 
     name: str
@@ -767,14 +594,12 @@ class TokenRow:
     by: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class TokenList(ListAnswer[TokenRow]):
     """The tokens that have not been removed, by name."""
 
     items: tuple[TokenRow, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class UserLink(Answer):
     """An account that has no password yet."""
 
@@ -786,8 +611,7 @@ class UserLink(Answer):
     remarks: tuple[Remark, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class UserRow:
+class UserRow(Record):
     """One account."""
 
     name: str
@@ -797,14 +621,12 @@ class UserRow:
     by: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class UserList(ListAnswer[UserRow]):
     """The accounts that have not been removed, by name."""
 
     items: tuple[UserRow, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Revocation(Answer):
     """The removal of the tokens or the accounts of one name."""
 
@@ -815,8 +637,7 @@ class Revocation(Answer):
     remarks: tuple[Remark, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SettingChange:
+class SettingChange(Record):
     """One setting: its old and its new value."""
 
     key: str
@@ -824,27 +645,13 @@ class SettingChange:
     new: int | str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class PlateEntry:
+class PlateEntry(LaterPeriod):
     """An entry in the response to a change of its plate."""
 
-    access: str
-    until: datetime | None
-    group: str
-    reason: str
-    valid_from: datetime | None
-    days: str
-    hours: str
-    zone: str
-    permit: str
-    holder: str
-    block_source: str | None = None
-    is_booking: bool | None = None
     plate: str
     decides: bool
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Change(Answer):
     """The result of a repair, a removal, a change of a setting, or forgetting a member."""
 
@@ -857,8 +664,7 @@ class Change(Answer):
     entries: tuple[PlateEntry, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class FailedRow:
+class FailedRow(Record):
     """A row that was not imported, and why."""
 
     line: int
@@ -866,15 +672,13 @@ class FailedRow:
     remark: Remark | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class SkippedRows:
+class SkippedRows(Record):
     """Valid rows that changed nothing, and why."""
 
     reason: str
     lines: tuple[int, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class ImportResult(Answer):
     """Counts of one import request."""
 
@@ -888,8 +692,7 @@ class ImportResult(Answer):
     entered_again: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Condition:
+class Condition(Record):
     """One condition of a wait, and its value at the end."""
 
     condition: str
@@ -897,7 +700,6 @@ class Condition:
     value: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Wait(Answer):
     """Whether all conditions were met before the deadline. It is true if all conditions were
     met."""
@@ -909,7 +711,6 @@ class Wait(Answer):
         return self.met
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Left(Answer):
     """The node has left. ``safe_with`` is a node that has all its events on disk; None: there was
     no other node."""
@@ -918,14 +719,12 @@ class Left(Answer):
     safe_with: str | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Join(Answer):
     """The answer of `join`."""
 
     address: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Version(Answer):
     """The answer of `version`."""
 
@@ -933,8 +732,7 @@ class Version(Answer):
     wire: int
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Period:
+class Period(Record):
     """The traffic of one hour, day or month."""
 
     begins: datetime
@@ -946,8 +744,7 @@ class Period:
     gate: int | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class ReportTotal:
+class ReportTotal(Record):
     """The traffic of all periods of a report."""
 
     entries: int
@@ -957,7 +754,6 @@ class ReportTotal:
     peak: int | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Report(ListAnswer[Period]):
     """The traffic of each hour, day or month."""
 
@@ -967,8 +763,7 @@ class Report(ListAnswer[Period]):
     total: ReportTotal
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GroupTraffic:
+class GroupTraffic(Record):
     """How the cars of one group have used the car park in a period."""
 
     group: str | None
@@ -980,7 +775,6 @@ class GroupTraffic:
     no_exit: int
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class GroupReport(ListAnswer[GroupTraffic]):
     """The entries, hours parked and peak of each group."""
 
@@ -992,8 +786,7 @@ class GroupReport(ListAnswer[GroupTraffic]):
     items: tuple[GroupTraffic, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Finding:
+class Finding(Record):
     """One result of a check."""
 
     check: str
@@ -1003,7 +796,6 @@ class Finding:
     remedy: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Checkup(ListAnswer[Finding]):
     """The answer of `doctor`."""
 
@@ -1011,8 +803,7 @@ class Checkup(ListAnswer[Finding]):
     items: tuple[Finding, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class TrialReading:
+class TrialReading(Record):
     """What a camera's message says of one car, or that it reports none."""
 
     meaning: str
@@ -1024,7 +815,6 @@ class TrialReading:
     hint: str
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class CameraTrial(ListAnswer[TrialReading]):
     """What a camera's message would record."""
 
@@ -1032,79 +822,7 @@ class CameraTrial(ListAnswer[TrialReading]):
     items: tuple[TrialReading, ...]
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class GateEvent:
-    """A car at a gate: it was admitted, tracked or denied, or it left. A stranded car without such
-    a line has the type ``barrier_failed``."""
-
-    time: datetime
-    type: str
-    plate: str | None = None
-    text: str | None = None
-    gate: int | None = None
-    member: str | None = None
-    replica: str | None = None
-    dot: Dot | None = None
-    reason: str | None = None
-    request: str | None = None
-    more: int | None = None
-    by: str | None = None
-    author: str | None = None
-    cause: str | None = None
-    permit: str | None = None
-    used_by: str | None = None
-    moved_to: str | None = None
-    blocked: bool | None = None
-    matched: str | None = None
-    stay_s: int | None = None
-    was: str | None = None
-    after_ms: int | None = None
-    what: str | None = None
-    closed: int | None = None
-    stays: int | None = None
-    access: str | None = None
-    group: str | None = None
-    holder: str | None = None
-    limit: int | None = None
-    direction: str | None = None
-    inside: int | None = None
-    spaces: int | None = None
-    gates: int | None = None
-    admission: str | None = None
-    owner: str | None = None
-    epoch: int | None = None
-    target: str | None = None
-    claims: tuple[str, ...] | None = None
-    key: str | None = None
-    old: int | str | None = None
-    new: int | str | None = None
-    superseded_by: int | str | None = None
-    until_ms: int | None = None
-    hours: str | None = None
-    verb: str | None = None
-    name: str | None = None
-    ephemeral: bool | None = None
-    fenced: str | None = None
-    forgotten: str | None = None
-    returned: str | None = None
-    code: str | None = None
-    journal: str | None = None
-    first: int | None = None
-    count: int | None = None
-    inside_since: datetime | None = None
-    used_since: datetime | None = None
-    barrier: str | None = None
-    barrier_reason: str | None = None
-    barrier_time: datetime | None = None
-    listed: ListedPlate | None = None
-    alike: tuple[ListedPlate, ...] | None = None
-    has_passed: bool | None = None
-    is_waiting: bool | None = None
-    picture: str | None = None
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class PastEvent:
+class PastEvent(Record):
     """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
     journal."""
 
@@ -1164,8 +882,23 @@ class PastEvent:
     count: int | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OfficeGate:
+class GateEvent(PastEvent):
+    """A car at a gate: it was admitted, tracked or denied, or it left. A stranded car without such
+    a line has the type ``barrier_failed``."""
+
+    inside_since: datetime | None = None
+    used_since: datetime | None = None
+    barrier: str | None = None
+    barrier_reason: str | None = None
+    barrier_time: datetime | None = None
+    listed: ListedPlate | None = None
+    alike: tuple[ListedPlate, ...] | None = None
+    has_passed: bool | None = None
+    is_waiting: bool | None = None
+    picture: str | None = None
+
+
+class OfficeGate(Record):
     """One gate: its fields in `gates`, its devices and its latest cars."""
 
     gate: int
@@ -1192,8 +925,7 @@ class OfficeGate:
     corrections: tuple[PastEvent, ...] = ()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OfficeWarning:
+class OfficeWarning(Record):
     """One warning of `status`."""
 
     code: str
@@ -1204,8 +936,7 @@ class OfficeWarning:
     device: str | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class OfficeMember:
+class OfficeMember(Record):
     """One node."""
 
     name: str
@@ -1213,7 +944,6 @@ class OfficeMember:
     office: str | None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Office(Answer):
     """Everything that the first view of the office shows."""
 
@@ -1231,8 +961,7 @@ class Office(Answer):
     has_pictures: bool = False
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class FoundPlate:
+class FoundPlate(Record):
     """One plate that a search has found."""
 
     plate: str
@@ -1244,7 +973,6 @@ class FoundPlate:
     probably_gone: bool | None = None
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class SearchResult(ListAnswer[FoundPlate]):
     """The plates that were found: the best match first, then the most recently seen."""
 
@@ -1253,10 +981,123 @@ class SearchResult(ListAnswer[FoundPlate]):
     has_journal: bool
 
 
+class Machine(Answer):
+    """What `doctor` reads about the machine of a node."""
+
+    data_dir: str | None
+    free_bytes: int | None
+    certificates: Mapping[str, datetime]
+    clock_offsets_s: Mapping[str, float]
+    api_port: int | None
+    backup_dir: str | None
+    backups: tuple[datetime, ...]
+    devices_changed: datetime | None = None
+
+
+class PastList(ListAnswer[PastEvent]):
+    """One page of the combined journal of all nodes, by time. An event that arrives late is
+    inserted among older ones, so follow ``journal`` to get every new event."""
+
+    items: tuple[PastEvent, ...]
+    next: str | None
+    known_since: datetime | None = None
+    is_copying: bool | None = None
+
+
+class JournalEvent(PastEvent):
+    """An event of the journal. Its ``type`` determines the fields: see docs/reference/events.md."""
+
+    seq: int
+
+
+class EventList(ListAnswer[JournalEvent]):
+    """One page of the journal."""
+
+    items: tuple[JournalEvent, ...]
+    next: int
+    last: int
+    missed: int
+    journal: str
+    moved: tuple[tuple[int, ...], ...] | None = None
+    known_since: datetime | None = None
+    snapshot: int | None = None
+    gaps: tuple[tuple[int, ...], ...] | None = None
+
+
+class PreviewedPlate(LaterPeriod):
+    """A row for `list_rows`. Send those of a plate in one request."""
+
+    plate: str
+    change: str
+
+
+class PossibleAnswer(Record):
+    """A possible answer, as an argument of the next request."""
+
+    option: str
+    column: str | None
+    word: str | None
+    meaning: str
+    others: tuple[str, ...]
+
+
+class ListQuestion(Record):
+    """A question about something in a file that is not understood."""
+
+    kind: str
+    reason: str
+    advice: str
+    answers: tuple[PossibleAnswer, ...]
+    column: str | None
+    values: tuple[str, ...]
+    lines: tuple[int, ...]
+    row_count: int
+
+
+class PreviewedChange(Record):
+    """The entries of a plate before and after an import."""
+
+    plate: str
+    change: str
+    takes_away: bool
+    before: tuple[LaterPeriod, ...]
+    after: tuple[LaterPeriod, ...]
+
+
+class ListColumn(Record):
+    """A column of a file."""
+
+    column: str
+    name: str
+    meaning: str | None
+    example: str
+    has_statuses: bool
+
+
+class ListPreview(ListAnswer[PreviewedPlate]):
+    """What a file of known plates holds."""
+
+    items: tuple[PreviewedPlate, ...]
+    left_out: tuple[FailedRow, ...]
+    columns: Mapping[str, str]
+    unused: tuple[str, ...]
+    warnings: tuple[str, ...]
+    remarks: tuple[Remark, ...] = ()
+    questions: tuple[ListQuestion, ...]
+    question: ListQuestion | None
+    held_removals: int
+    last_removals: int
+    plates: int
+    blocked: int
+    changes: tuple[PreviewedChange, ...]
+    unchanged: int
+    header: tuple[ListColumn, ...]
+    without_car: int
+
+
 # --- end of the generated classes
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Lot(LotCounts):
     """The answer of `lot`."""
 
@@ -1269,8 +1110,7 @@ class Lot(LotCounts):
 # --- classes without an outcome -------------------------------------------------------------------
 
 
-@dataclass(frozen=True, slots=True)
-class PastCar:
+class PastCar(Record, kw_only=False):
     """A car that entered at ``time``, left at ``exit_time``, or both: for `import_cars`."""
 
     plate: str
@@ -1279,8 +1119,7 @@ class PastCar:
     exit_time: datetime | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class KnownPlate:
+class KnownPlate(Record, kw_only=False):
     """An entry for `list_plates`. The fields are the arguments of `list_plate`."""
 
     plate: str
@@ -1296,21 +1135,23 @@ class KnownPlate:
     holder: str = ""
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Invitation(Answer):
     """The answer of `invite`. It contains the cluster's secret cookie."""
 
-    invitation: str = field(repr=False)
+    _secrets = ("invitation",)
+
+    invitation: str
     cluster: str
     addresses: tuple[str, ...]
     until: datetime
 
     def command(self, name: str) -> str:
         """The shell command that starts a new node with this name on another machine."""
+        from parkingd.peers.secrets.invitation import joining_command  # noqa: PLC0415 - it is slow
+
         return joining_command(name, self.cluster, self.invitation)
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
 class Backup(Answer):
     """The answer of `backup`."""
 
@@ -1318,8 +1159,7 @@ class Backup(Answer):
     bytes: int
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
-class Event:
+class Event(Record):
     """An event from the journal of the node."""
 
     seq: int
@@ -1332,7 +1172,7 @@ class Event:
     dot: Dot | None = None
     reason: str | None = None
     request: str | None = None
-    more: Mapping[str, Any] = field(default_factory=dict)
+    more: Mapping[str, Any] = {}
     """The fields that only this type of event has, such as ``matched``."""
     text: str | None = None
     """The plate as it was given, if that has letters which ``plate`` lacks; or the message of a
@@ -1340,62 +1180,12 @@ class Event:
     stay_s: int | None = None
     """For ``exited``: how long the car has stayed, if that is known. It is in ``more`` too."""
 
-
-# --- from JSON -----------------------------------------------------------------------------------
-
-type _Reader = Callable[[Any], Any]
-
-_ENVELOPE: Final = ("api", "kind", "node", "at")
-
-
-def answer_of[T](kind: type[T], document: Mapping[str, Any]) -> T:
-    """The document as an object of this class."""
-    return kind(
-        **{
-            name: document[name] if read is None else read(document[name])
-            for name, read in _readers(cast(Any, kind))
-            if name in document
-        }
-    )
+    @staticmethod
+    def _values_in(document: Mapping[str, Any]) -> Mapping[str, Any]:
+        of_all = {*ENVELOPE, *Event.__annotations__} - {"text", "stay_s"}
+        return {**document, "more": {key: it for key, it in document.items() if key not in of_all}}
 
 
 def event_of(document: Mapping[str, Any]) -> Event:
     """An event, with the fields of its type under ``more``."""
-    more = {key: value for key, value in document.items() if key not in _OF_ALL_EVENTS}
-    return answer_of(Event, {**document, "more": more})
-
-
-@cache
-def _readers(kind: Any) -> tuple[tuple[str, _Reader | None], ...]:
-    """The fields of a class, each with its converter. The converter is None if the JSON value is
-    used as it is."""
-    hints = get_type_hints(kind)
-    return tuple((each.name, _reader(hints[each.name])) for each in fields(kind))
-
-
-def _reader(hint: Any) -> _Reader | None:
-    if isinstance(hint, UnionType):
-        found = [read for each in get_args(hint) if (read := _reader(each)) is not None]
-        return _unless_null(found[0]) if found else None
-    if get_origin(hint) is tuple:
-        item, *more = get_args(hint)
-        return _tuple_of(_reader(item) if more == [Ellipsis] else None)
-    if hint is datetime:
-        return datetime.fromisoformat
-    return _answer_reader(hint) if is_dataclass(hint) else None
-
-
-def _unless_null(read: _Reader) -> _Reader:
-    return lambda value: None if value is None else read(value)
-
-
-def _tuple_of(read: _Reader | None) -> _Reader:
-    return tuple if read is None else lambda values: tuple(map(read, values))
-
-
-def _answer_reader(kind: Any) -> _Reader:
-    return lambda document: answer_of(kind, document)
-
-
-_ALSO_IN_MORE: Final = frozenset({"text", "stay_s"})
-_OF_ALL_EVENTS: Final = frozenset({*_ENVELOPE, *(it.name for it in fields(Event))}) - _ALSO_IN_MORE
+    return answer_of(Event, document)

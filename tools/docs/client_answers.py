@@ -9,6 +9,7 @@ import dataclasses
 import inspect
 import json
 import textwrap
+from collections.abc import Iterable
 from types import NoneType, UnionType
 from typing import Any, Final, Union, get_args, get_origin
 
@@ -36,6 +37,18 @@ _ANSWERS: Final = (
     document_shapes.CameraTrial,
     document_shapes.Office,
     document_shapes.SearchResult,
+    document_shapes.Machine,
+    document_shapes.PastList,
+    document_shapes.EventList,
+    document_shapes.ListPreview,
+)
+
+_LANE_ANSWERS: Final = (
+    outcomes.Decision,
+    outcomes.Exit,
+    outcomes.VehicleList,
+    outcomes.Vehicle,
+    outcomes.UnmatchedList,
 )
 
 _WITHOUT_CLASS: Final = (outcomes.LogPage, Failure)
@@ -47,9 +60,11 @@ _CLASS_NAMES: Final = {
     "ConditionState": "Condition",
     "DeviceRow": "Device",
     "DigestGroup": "EqualNodes",
+    "Event": "JournalEvent",
     "GateRow": "Gate",
     "GroupRow": "GroupSpaces",
     "LimitRow": "GroupLimit",
+    "ListAnswer": "PossibleAnswer",
     "Lot": "LotCounts",
     "MemberRow": "Member",
     "RefusalRow": "DeviceRefusal",
@@ -89,13 +104,27 @@ _TYPES: Final = {
 }
 
 
+def lane_classes() -> str:
+    """The source of the classes of `lane_answers`."""
+    return _joined(_sources(_LANE_ANSWERS).values())
+
+
 def classes(answers: tuple[type, ...] = _ANSWERS) -> str:
-    """The source of a class for each answer and for each record inside one."""
+    """The source of a class for each other answer and for each record inside one."""
+    imported = _sources(_LANE_ANSWERS)
+    return _joined(it for name, it in _sources(answers).items() if name not in imported)
+
+
+def _sources(answers: tuple[type, ...]) -> dict[str, str]:
     module = _Module()
     for answer in answers:
         if answer not in _WITHOUT_CLASS:
             module.add_record(answer, is_answer=answer is not outcomes.Lot)  # `Status` has one too.
-    return "\n" + "\n\n\n".join(module.sources.values()) + "\n"
+    return module.sources
+
+
+def _joined(sources: Iterable[str]) -> str:
+    return "\n" + "\n\n\n".join(sources) + "\n"
 
 
 class _Module:
@@ -110,6 +139,9 @@ class _Module:
         name = _CLASS_NAMES.get(record.__name__, record.__name__)
         assert self._records.setdefault(name, record) is record, f"two classes are named {name}"
         parameters = inspect.signature(record).parameters
+        parent = record.__mro__[1]
+        inherited = parent.__annotations__ if dataclasses.is_dataclass(parent) else {}
+        base = self.add_record(parent) if inherited else "Answer" if is_answer else "Record"
         lines: dict[str, str] = {}
         nested: dict[str, list[str]] = {}
         for field, hint, key in json_fields(record):
@@ -123,12 +155,15 @@ class _Module:
             if form_or_type(hint) is Form.ROWS:
                 lines[place] = f"items: tuple[{self._type(document_shapes.ITEMS[record])}, ...]"
                 continue
+            if field in inherited:
+                continue
             annotation = "int" if key.is_count else self._type(hint)
             if words := _WORDS.get(f"{name}.{place}"):
                 annotation = self._add_words(*words)
             default = parameters[field].default
-            is_optional = key.omit_empty and default is inspect.Parameter.empty
-            line = f"{inner}: {annotation}{_default(annotation, None if is_optional else default)}"
+            if key.omit_empty and default is inspect.Parameter.empty:
+                default = () if annotation.endswith("...]") else None
+            line = f"{inner}: {annotation}{_default(annotation, default)}"
             if outer:
                 nested.setdefault(outer, []).append(line)
                 inner_name = f"{name}{outer.title().replace('_', '')}"
@@ -137,24 +172,26 @@ class _Module:
                 line = f"{outer}: {inner_name}"
             lines[place] = line
         summary = " ".join(inspect.cleandoc(record.__doc__ or "").partition("\n\n")[0].split())
-        self._add(name, summary, list(lines.values()), is_answer=is_answer)
+        self._add(name, summary, list(lines.values()), base)
         return name
 
-    def _add(self, name: str, summary: str, lines: list[str], *, is_answer: bool = False) -> None:
+    def _add(self, name: str, summary: str, lines: list[str], base: str = "Record") -> None:
         fields = {line.partition(":")[0]: line for line in lines}
         body = list(fields.values())
-        base = "(Answer)" if is_answer else ""
-        if is_answer and "items" in fields:
-            base = f"(ListAnswer[{fields['items'].partition('[')[2].partition(',')[0]}])"
+        if base == "Answer" and "items" in fields:
+            base = f"ListAnswer[{fields['items'].partition('[')[2].partition(',')[0]}]"
         if name in _TRUE_IF:
             expression, meaning = _TRUE_IF[name]
             summary += f" It is true if {meaning}."
             body += ["", "def __bool__(self) -> bool:", f"    return {expression}"]
         docstring = textwrap.fill(f'"""{summary}"""', width=96)
-        self.sources[name] = (
-            f"@dataclass(frozen=True, slots=True, kw_only=True)\nclass {name}{base}:\n"
-            + textwrap.indent("\n".join((docstring, "", *body)), "    ")
-        )
+        source = textwrap.indent("\n".join((docstring, "", *body)), "    ")
+        self.sources[name] = f"class {name}({base}):\n{source}"
+
+    def _add_words(self, name: str, words: Iterable[str]) -> str:
+        lines = "".join(f'    "{word}",\n' for word in words)
+        self.sources[name] = f"type {name} = Literal[\n{lines}]"
+        return name
 
     def _type(self, hint: Any) -> str:
         form = form_or_type(hint)
@@ -176,7 +213,7 @@ def _default(annotation: str, value: object) -> str:
     if value is inspect.Parameter.empty:
         return ""
     if value == () and annotation.startswith("Mapping"):
-        return " = field(default_factory=dict)"
+        return " = {}"
     if value is None or (value == () and annotation.startswith("tuple")):
         return f" = {value}"
     if type(value) in (str, int, float, bool) and type(value).__name__ in annotation.split():

@@ -63,6 +63,12 @@ MADE: dict[str, Callable[[], str]] = {
         client_answers.BEGIN,
         client_answers.END,
     ),
+    "parkingd/client/lane_answers.py": _inserted(
+        "parkingd/client/lane_answers.py",
+        client_answers.lane_classes,
+        client_answers.BEGIN,
+        client_answers.END,
+    ),
     "parkingd/web/office/static/api/choices.js": office_choices.module,
     "docs/man/parkingd.1": manual.parkingd_1,
     "docs/man/parkingd-ctl.1": manual.parkingd_ctl_1,

@@ -7,14 +7,12 @@ raises. All text is made printable, so that it cannot move the cursor.
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import MISSING, dataclass, fields, is_dataclass, replace
-from datetime import UTC, datetime
-from functools import cache
-from itertools import cycle
-from types import UnionType
-from typing import Any, Final, NamedTuple, get_args, get_origin, get_type_hints
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any, Final, NamedTuple
 
 from parkingd.cli.top.phrases import phrase_of
+from parkingd.client.records import Record, answer_of
 from parkingd.formats.documents.last_day import LastDay
 from parkingd.formats.documents.printable import printable
 from parkingd.protocol.api.event_types import WARNING_DEBOUNCE_MS
@@ -29,8 +27,7 @@ WARNING_ENDED: Final = "warning_ended"
 lists it at the time of the end, so that it does not seem to end a later fault."""
 
 
-@dataclass(frozen=True, slots=True)
-class Event:
+class Event(Record, kw_only=False):
     """One line of the events panel."""
 
     seq: int
@@ -106,12 +103,7 @@ def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:
     if item.get("type") == WARNING_ENDED:
         at_ms -= WARNING_DEBOUNCE_MS
     phrases = {"phrase": phrase_of(item), "masked_phrase": phrase_of(item, is_masked=True)}
-    event = read(Event, {**item, "at_ms": at_ms, **phrases, "dot": None})
-    match item.get("dot"):
-        case [str(replica), int(seq)]:
-            return replace(event, dot=(replica, seq))
-        case _:
-            return event
+    return read(Event, {**item, "at_ms": at_ms, **phrases})
 
 
 def read_time_ms(text: object, default_ms: int) -> int:
@@ -120,57 +112,21 @@ def read_time_ms(text: object, default_ms: int) -> int:
     return default_ms if moment is None else int(moment.timestamp() * 1_000)
 
 
-def read[T](kind: type[T], document: Mapping[str, Any]) -> T:
-    """The document as an object of this dataclass."""
-    record: type = kind
-    values = {}
-    for name, hint, is_required in _fields(record):
-        value = _value(hint, document.get(name))
-        if value is not None or is_required:
-            values[name] = _empty(hint) if value is None else value
-    return kind(**values)
+def read[T: Record](kind: type[T], document: Mapping[str, Any]) -> T:
+    """The document as an object of this class."""
+    return answer_of(kind, _printable(document), is_tolerant=True)
 
 
-@cache
-def _fields(kind: type) -> list[tuple[str, Any, bool]]:
-    """The name and type of each field, and whether it lacks a default."""
-    hints = get_type_hints(kind)
-    return [
-        (each.name, hints[each.name], each.default is MISSING and each.default_factory is MISSING)
-        for each in fields(kind)
-    ]
-
-
-def _value(hint: Any, value: object) -> Any:
-    """A JSON value as this type; None if it does not fit."""
-    origin, arguments = get_origin(hint), [each for each in get_args(hint) if each is not ...]
+def _printable(value: Any) -> Any:
     match value:
-        case _ if origin is UnionType:
-            return next((it for each in arguments if (it := _value(each, value)) is not None), None)
-        case str() if hint is str:
+        case str():
             return printable(value)
-        case int() | float() if hint in (type(value), float):
-            return hint(value)
-        case list() | tuple() if origin is tuple:
-            return tuple(it for it in map(_value, cycle(arguments), value) if it is not None)
-        case Mapping() if origin is Mapping:
-            pairs = ((printable(str(key)), _value(arguments[1], it)) for key, it in value.items())
-            return {key: it for key, it in pairs if it is not None}
-        case Mapping() if isinstance(hint, type) and is_dataclass(hint):
-            return read(hint, value)
+        case list() | tuple():
+            return list(map(_printable, value))
+        case Mapping():
+            return {printable(str(key)): _printable(it) for key, it in value.items()}
         case _:
-            return _time(value) if hint is datetime else None
-
-
-def _empty(hint: Any) -> object:
-    """The value of a required field that cannot be read."""
-    if hint in (str, int, float, bool):
-        return hint()
-    if hint is datetime:
-        return datetime.fromtimestamp(0, UTC)
-    if get_origin(hint) is UnionType:
-        return None
-    return _value(hint, () if get_origin(hint) is tuple else {})
+            return value
 
 
 def _time(text: object) -> datetime | None:

@@ -2,7 +2,7 @@
 
 import dataclasses
 import json
-from typing import get_type_hints
+from typing import Literal, get_origin, get_type_hints
 
 from parkingd.cli.grammar.commands import COMMANDS, overview_page, parser_of
 from parkingd.cli.grammar.daemon_flags import daemon_parser
@@ -17,6 +17,13 @@ try:
     from parkingd.protocol.api.outcome import ErrorCode
 except ModuleNotFoundError:  # The previous release runs this file too.
     from parkingd.protocol.api.outcomes import ErrorCode
+
+
+def _type_of(cls: type, field: str) -> str:
+    """The type that a field has at run time, where a `Literal` of words is any text."""
+    hint = get_type_hints(cls)[field]
+    is_words = get_origin(getattr(hint, "__value__", None)) is Literal
+    return str(str if is_words else hint).replace(".lane_answers.", ".answers.")
 
 
 def describe() -> dict[str, object]:
@@ -47,7 +54,7 @@ def describe() -> dict[str, object]:
             *(f"event {it}" for it in EVENT_TYPES),
             *(f"warning {it}" for it in KINDS),
             *(
-                f"field {cls.__name__}.{it.name}: {get_type_hints(cls)[it.name]}".replace("~", "")
+                f"field {cls.__name__}.{it.name}: {_type_of(cls, it.name)}".replace("~", "")
                 for cls in classes
                 for it in dataclasses.fields(cls)
             ),
