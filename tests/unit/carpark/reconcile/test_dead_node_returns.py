@@ -21,6 +21,7 @@ def retry_after_death(a: Box, b: Box, write: Callable[[Box], object]) -> None:
     """To the other node, one that is cut off is dead."""
     a.stage.partition("a")
     write(a)
+    a.stage.pass_ms(100)
     write(b)
 
 
