@@ -256,6 +256,7 @@ class Member(Record):
     version: str
     events_behind: int | None = None
     synced_s: float | None = None
+    is_observer: bool = False
 
 
 class MemberList(ListAnswer[Member]):

@@ -68,6 +68,8 @@ class Options:
     """Wall clocks are off by up to this much, either way."""
     drift_ppm: int = 0
     log_events_max: int = 1_000_000
+    has_observer: bool = False
+    """The last node is an observer."""
     keeps_lines: bool = False
     """The disks keep their journal lines, so the nodes share their past."""
     # faults

@@ -189,6 +189,12 @@ def barriers(options: Options, rng: random.Random) -> Options:
     )
 
 
+@world(1 / 12)
+def observers(options: Options, _: random.Random) -> Options:
+    """a further node is an observer"""
+    return replace(options, nodes=options.nodes + 1, has_observer=True)
+
+
 @world(1 / 60)
 def stranded(options: Options, _: random.Random) -> Options:
     """gate 1 has a barrier and few cars, and disks, its owner or the links stall as one arrives"""

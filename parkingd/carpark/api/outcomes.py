@@ -384,6 +384,9 @@ class MemberRow:
     synced_s: float | None = None
     """Seconds since this node last had every event of the member. None: it never had, or this row
     is the node itself."""
+    is_observer: bool = False
+    """The member runs with ``--observer``. False if this node has not reached it since it
+    started."""
 
 
 @frozen

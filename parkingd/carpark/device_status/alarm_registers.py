@@ -51,8 +51,10 @@ class AlarmRegisters:
         return {key[len(prefix) :]: it for key, it in entries if it and key.startswith(prefix)}
 
     def put(self, key: str, text: str) -> None:
-        """Replace the text under this key."""
-        self._unrecorded[NOTIFIED + key] = shortened(text)
+        """Replace the text under this key. An observer only reads, because it cannot tell a fault
+        of the site from one of its own link."""
+        if not self._shared.settings.is_observer:
+            self._unrecorded[NOTIFIED + key] = shortened(text)
 
     def record(self, now: Now) -> None:
         """Record the pending writes as replicated events, if this node can."""

@@ -87,8 +87,9 @@ class Machines:
     def was_isolated_from(self, node: str, now: Now) -> bool:
         """Whether `isolate` has lately been used on this node or on that one. The other node can
         report that only when it is back."""
-        report = self.running().get(node)
-        return now.mono_ms < self._isolation_until_ms or bool(report and report.was_isolated)
+        reports = self._exchange.reports(Machine, only_running=True)
+        has_reported = any(it.node == node and it.state.was_isolated for it in reports)
+        return now.mono_ms < self._isolation_until_ms or has_reported
 
     def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked, now: Now) -> Machine:
         problem = asked.problem if checked.has_link else "it has no link to that network"
@@ -118,14 +119,15 @@ class Machines:
         )
 
     def running(self) -> dict[str, Machine]:
-        """The running nodes that have reported on the current address, sorted by name."""
+        """The running nodes that have reported on the current address, sorted by name. Observers
+        are left out, because they stand in for no machine."""
         return self._reports(only_running=True)
 
     def _reports(self, *, only_running: bool) -> dict[str, Machine]:
         address = self.address
         reports = self._exchange.reports(Machine, only_running=only_running)
         machines = {it.node: it.state for it in reports if it.state.address == address}
-        return {node: machines[node] for node in sorted(machines)}
+        return {it: machines[it] for it in sorted(machines) if not self._shared.is_observer(it)}
 
     def is_local(self, node: str) -> bool:
         """Whether that other node runs on this machine, or last did."""

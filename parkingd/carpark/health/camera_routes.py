@@ -82,7 +82,8 @@ class CameraRoutes:
         self, running: Mapping[str, Machine], now: Now, *, are_all_ready: bool
     ) -> Iterator[Risk]:
         """The cameras that depend on one machine, or that reach no running one."""
-        reports = by_device(self._exchange.reports(CameraState))
+        all_reports = self._exchange.reports(CameraState)
+        reports = by_device(it for it in all_reports if not self._shared.is_observer(it.node))
         replicated = self._shared.replica.state.metadata.devices.cameras
         for name in sorted({*reports, *replicated}):
             by_node = {n: it for n, it in reports.get(name, {}).items() if it.state.is_configured}

@@ -1,6 +1,6 @@
 """Joins the checks of the lanes, the machines and the ways between them into one assessment."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.carpark.api.outcomes import Verdict
@@ -23,6 +23,9 @@ from parkingd.protocol.members import ALIVE
 SETTLE_MS: Final = 15_000
 """How long a mistake must last before it becomes a warning. If halved, a slow start of keepalived
 causes a warning."""
+
+OUT_OF_SIGHT: Final = Verdict(UNKNOWN, "this observer hears no node that serves gates")
+"""The answer about a failover while `SiteHealth.is_out_of_sight`."""
 
 
 class Assessment(NamedTuple):
@@ -58,7 +61,17 @@ class SiteHealth:
             return ()
         known = {node: it.role for node, it in self._machines.running().items() if it.is_ready}
         names = sorted({self._shared.settings.name, *self._expected_members.states(now)})
-        return tuple((it, known.get(it, UNKNOWN)) for it in names)
+        return tuple((it, known.get(it, UNKNOWN)) for it in self._on_site(names))
+
+    def _on_site(self, names: Iterable[str]) -> list[str]:
+        return [it for it in names if not self._shared.is_observer(it)]
+
+    def is_out_of_sight(self, now: Now) -> bool:
+        """Whether this node is an observer that has lost the other nodes without their goodbye. The
+        lanes may well be working then."""
+        if not self._shared.settings.is_observer or self._shared.peers_on_site():
+            return False
+        return bool(self._on_site(self._expected_members.silent(now)))
 
     def assess(self, warnings: Sequence[NodeWarning], now: Now) -> Assessment:
         """Check the lanes and the failover. ``warnings`` are those of all other parts of the node;
@@ -104,15 +117,15 @@ class SiteHealth:
         running = self._machines.running()
         states = expected_members.states(now)
         alive = {shared.settings.name, *(name for name in states if states[name] is ALIVE)}
-        starting = sorted(it for it in alive if it not in running or not running[it].is_ready)
+        ready = {name for name in running if running[name].is_ready}
+        starting = self._on_site(sorted(alive - ready))
         if starting:
             risks = [Risk(UNKNOWN, f"no report from {', '.join(starting)} yet")]
         else:
             risks = list(machine_risks(shared, self._devices.exchange, running))
-        if shared.settings.name in running:
-            are_all_ready = not (
-                starting or expected_members.silent(now) or expected_members.stopped(now)
-            )
+        if shared.settings.name in running or (shared.settings.is_observer and running):
+            absent = self._on_site([*expected_members.silent(now), *expected_members.stopped(now)])
+            are_all_ready = not (starting or absent)
             risks += address_risks(self._machines, running, are_all_ready=are_all_ready)
             risks += self._routes.port_risks(running, shared.clock.cluster_time_ms(now))
             risks += self._routes.camera_risks(running, now, are_all_ready=are_all_ready)

@@ -2,7 +2,8 @@
 
 The barrier's motor may upset the power supply of the node. If that node alone had the event, the
 retry at a peer would be a new request, and open the arm for whoever stands there by then. A camera
-reads its car again, so its requests do not wait.
+reads its car again, so its requests do not wait. No retry goes to an observer, so its copy does not
+count.
 
 The node sends the event to its peers, and then a `Pull` on the same connection. Each `PullReply`
 therefore has a causal context with the event. The previous release responds in the same way.
@@ -45,4 +46,4 @@ class PeerCopies:
         return bool(reports) and not any(it and it.context.contains(*dot) for it in reports)
 
     def _peers(self) -> list[Member]:
-        return [it for it in self._shared.peers_in_lot() if self._shared.is_linked(it)]
+        return [it for it in self._shared.peers_on_site() if self._shared.is_linked(it)]

@@ -132,7 +132,8 @@ class Incidents:
         for warning in worst_first(warnings):
             machine = shared.settings.name if warning.kind in own_kinds else ""
             report = report_of(warning, machine)
-            if warning.is_minor or not warning.kind.notifies:
+            is_hearsay = shared.settings.is_observer and not machine  # The site sees it better.
+            if warning.is_minor or is_hearsay or not warning.kind.notifies:
                 self._quiet.add(report.key)
             else:
                 own.setdefault(report.key, (report, warning))

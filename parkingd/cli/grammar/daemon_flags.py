@@ -159,7 +159,7 @@ def _stray_word_hint(word: str, before: Sequence[str], flags: set[str], commands
         return f"give a configuration file with --config {word}"
     if len(before) > 1 and before[-2] in ("--peer", "--etcd"):
         return f"repeat {before[-2]} for each address"
-    if before and before[-1] in ("--ephemeral", "--no-mdns"):
+    if before and before[-1] in (it.flag for it in OPTIONS if not it.metavar):
         return f"{before[-1]} takes no value"
     if (hint := command_hint(word)) or len(before) < 2 or before[-2] not in flags:
         return hint

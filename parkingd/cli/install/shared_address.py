@@ -70,6 +70,9 @@ def check(address: str, config: Config, *, is_given: bool, may_be_held: Callable
 def keepalived_conf(address: str, config: Config) -> str:
     """The text of keepalived's configuration for this node. Raises ConfigError if this node cannot
     hold the address."""
+    if config.observer:
+        what = f"an observer does not hold the shared address {address}"
+        raise ConfigError(what, "give --address on a machine that serves gates")
     api = config.api
     if api is None or api.host not in ("0.0.0.0", "::") or not api.port:
         what = f"this node does not take cameras at the shared address {address}"
@@ -93,7 +96,7 @@ def keepalived_conf(address: str, config: Config) -> str:
 def steps(address: str, config: Config) -> Iterator[Step]:
     """The steps that install, update or remove the keepalived unit, as this shared address
     requires. Raises ConfigError."""
-    if address == NO_ADDRESS or _has_address(SET_UP_BY_HAND, address):
+    if address == NO_ADDRESS or config.observer or _has_address(SET_UP_BY_HAND, address):
         yield from removal()
         return
     files = (

@@ -270,6 +270,8 @@ def _table_items(document: Document) -> list[Document]:
     items = list(_items(document))
     if document["kind"] == "PlateList":
         return [{"plate": it["plate"]} | entry for it in items for entry in (it, *it["later"])]
+    if document["kind"] == "MemberList":
+        return [it | {"gates": "observer"} if it.get("is_observer") else it for it in items]
     return list(map(_with_mode_note, items)) if document["kind"] == "SettingList" else items
 
 

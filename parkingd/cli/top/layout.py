@@ -39,8 +39,8 @@ LEFT_WIDTH_MIN: Final = 48
 """The minimum widths of the two columns. The left column gets `LEFT_FRACTION` of the width, or less
 if the right one needs the room for the version vectors of three nodes."""
 
-MEMBERS_FIXED_WIDTH: Final = 24
-"""The width of the members beside the gates, without their names."""
+MEMBERS_FIXED_WIDTH: Final = 19
+"""The width of the members beside the gates, without the columns of their names and gates."""
 
 TRIO_ROWS: Final = 3
 """A panel shows this many rows, enough for three nodes, before it gives room to its footer."""
@@ -215,7 +215,8 @@ def _stacked(
 
 def _stacked_widths(model: Model, width: int) -> dict[Panel, int]:
     name_width = max((width_of(member.name) for member in model.members), default=0)
-    left = min(max(MEMBERS_FIXED_WIDTH + name_width, width * 2 // 5), width // 2)
+    wanted = MEMBERS_FIXED_WIDTH + name_width + panels.gates_width(model)
+    left = min(max(wanted, width * 2 // 5), width // 2)
     beside = {Panel.MEMBERS: left, Panel.GATES: width - COLUMN_GAP - left}
     return dict.fromkeys(_DRAW, width) | beside
 

@@ -94,7 +94,7 @@ LAYOUTS: Final[dict[int, Layout[messages.Message]]] = {
         level=integer(1, LEVEL_MAX), away=array(parts.whereabouts, HELLO_PEERS_MAX),
         last_announced=optional(checked(parts.last_dot)), host=TEXT, dials_out_only=BOOLEAN,
         process=INCARNATION, uptime_ms=WALL_MS, is_welcomed=BOOLEAN, is_id_shared=BOOLEAN,
-        unconfirmed=optional(LOT), equipped_lot=optional(LOT),
+        unconfirmed=optional(LOT), equipped_lot=optional(LOT), is_observer=BOOLEAN,
     ),
     2: layout(
         messages.Refused, 2,

@@ -26,6 +26,10 @@ class NodeHealth(Protocol):
     """The part of `Node` that the check reads."""
 
     @property
+    def is_observer(self) -> bool:
+        """Whether the node only keeps a copy of the record."""
+
+    @property
     def is_leaving(self) -> bool:
         """Whether a graceful leave has started."""
 
@@ -47,6 +51,7 @@ def camera_readiness(
     """The response of the readiness check: ``ok``, or status 503 with the first problem. ``host``:
     where the API listens."""
     checks = (
+        (not node.is_observer, "the node is an observer"),
         (not is_loopback(host), f"the API listens only on {host}"),
         (tokens.may_cameras_post, "there is no token of the role lane"),
         (not node.is_leaving, "the node is leaving"),

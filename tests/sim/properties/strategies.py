@@ -408,6 +408,7 @@ messages: dict[type, st.SearchStrategy[msg.Message]] = {
         st.booleans(),
         requests,
         requests,
+        st.booleans(),
     ),
     msg.Unreachable: every_field(
         msg.Unreachable,

@@ -267,6 +267,9 @@ LATER: dict[str, msg.Message] = {
     "message/Hello/equipped_lot": msg.Hello(
         False, LOT, 7744, 7745, WALL_MS, (), False, "0.9.0", True, (), 9, equipped_lot=LOT
     ),
+    "message/Hello/is_observer": msg.Hello(
+        False, LOT, 7744, 7745, WALL_MS, (), False, "0.9.0", True, (), 9, is_observer=True
+    ),
     "message/Pull/shares": msg.Pull(9, LOT, CONTEXT, None, None, msg.Shares(True, (("hoek", 33),))),
     "message/PullReply/shares": msg.PullReply(
         9, LOT, (), False, False, CONTEXT, None, None, msg.Shares(False)

@@ -120,3 +120,16 @@ def test_a_linked_file_is_never_replaced() -> None:
         assert "is a link to" in machine.parkingd("install --cookie-file /srv/new", status=2)
         machine.parkingd("install", "1.0.1")
         assert machine.files("etc", "srv") == before
+
+
+def test_an_observer_is_installed_by_its_flag_and_becomes_a_full_node_without_its_key() -> None:
+    with blank_machine() as one, blank_machine("hq") as two:
+        one.connect_to(two)
+        one.parkingd(INSTALL)
+        _, invitation = one.shell(f"{CTL} invite hq 2> /dev/null").splitlines()
+        two.parkingd("install --no-mdns --join --observer", stdin=invitation)
+        assert [it["is_observer"] for it in one.read("members")["items"]] == [False, True]
+        two.shell(f"sed -i '/^observer = true$/d' {ETC}/parkingd.toml")
+        two.parkingd("install")
+        two.read("wait", "--for", "members=2", "--for", "balanced")
+        assert [it["gates"] for it in two.read("members")["items"]] == [2, 2]

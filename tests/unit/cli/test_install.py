@@ -54,6 +54,14 @@ def test_keepalived_gets_the_adapter_the_port_and_the_scheme_of_this_node() -> N
     assert "-k https://127.0.0.1:8000/readyz/cameras?address=10.0.5.77" in conf
 
 
+@pytest.mark.usefixtures("routes")
+def test_an_observer_gets_no_keepalived_and_refuses_an_address() -> None:
+    config = config_of(api="0.0.0.0:8000", observer="1")
+    shared_address.check("10.0.5.77", config, is_given=False, may_be_held=lambda: False)
+    with pytest.raises(ConfigError, match="an observer does not hold the shared address"):
+        shared_address.check("10.0.5.77", config, is_given=True, may_be_held=lambda: False)
+
+
 @pytest.mark.slow
 @pytest.mark.usefixtures("routes")
 @pytest.mark.parametrize(

@@ -150,14 +150,15 @@ class Founding:
     @property
     def _must_join(self) -> bool:
         shared = self._shared
-        return shared.settings.must_join or bool(shared.replica.saved_values[META_MUST_JOIN])
+        never_founds = shared.settings.must_join or shared.settings.is_observer
+        return never_founds or bool(shared.replica.saved_values[META_MUST_JOIN])
 
     def _is_search_over(self, deadlines_ms: Iterable[int], now: Now) -> bool:
         if self._ready_ms is None:
             return False
         own = self._shared.replica_id
-        members = self._shared.members.alive()
-        is_first = not any(it.lot is None and it.replica < own for it in members)
+        founders = (it for it in self._shared.members.alive() if not it.is_observer)
+        is_first = not any(it.lot is None and it.replica < own for it in founders)
         if is_first and now.mono_ms >= self._ready_ms + self._window_ms:
             return True
         # The lowest replica id does not know of this node's requests, so it only gets a head start.

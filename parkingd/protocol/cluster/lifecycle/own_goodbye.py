@@ -27,9 +27,9 @@ class OwnGoodbye:
 
     def record(self, now: Now) -> None:
         """Record the goodbye, if some member stays. The last node to leave keeps its share of the
-        free spaces."""
+        free spaces, because an observer may be out of reach when that node returns."""
         shared = self._shared
-        is_any_staying = any(not member.leaving for member in shared.peers_in_lot())
+        is_any_staying = any(not member.leaving for member in shared.peers_on_site())
         if shared.settings.ephemeral or not is_any_staying:
             return
         body = goodbye_setting(shared.replica_id, shared.incarnation)

@@ -207,6 +207,7 @@ class Peering:
             shared.process,
             self.name_conflicts.uptime_ms(now),
             self.name_conflicts.is_welcomed,
+            is_observer=shared.settings.is_observer,
             unconfirmed=shared.replica.saved_values[META_UNCONFIRMED] or None,
             equipped_lot=self.other_car_parks.equipped_lot(),
         )
@@ -410,6 +411,7 @@ class Peering:
                 version=hello.version,
                 lot=lot,
                 ephemeral=hello.ephemeral,
+                is_observer=hello.is_observer,
                 last_heard_ms=now.mono_ms,
                 clock=ClockEstimate(self._first_clock_offset_ms(hello, now)),
                 level=hello.level,
