@@ -845,6 +845,9 @@ class PastEvent(Record):
     used_by: str | None = None
     moved_to: str | None = None
     blocked: bool | None = None
+    missed_exit: bool | None = None
+    read_as: str | None = None
+    like: str | None = None
     matched: str | None = None
     stay_s: int | None = None
     was: str | None = None
@@ -993,6 +996,31 @@ class Machine(Answer):
     backup_dir: str | None
     backups: tuple[datetime, ...]
     devices_changed: datetime | None = None
+
+
+class Backup(Answer):
+    """The answer of `backup`."""
+
+    path: str
+    bytes: int
+
+
+class BackupPart(Answer):
+    """One part of a backup that is sent to the client."""
+
+    copy: str
+    data: bytes
+    bytes: int
+
+
+class Counts(Answer):
+    """The traffic of each quarter of an hour of one period."""
+
+    known_ms: int | None
+    next_ms: int | None
+    gates: tuple[tuple[int, ...], ...]
+    lot: tuple[tuple[int, ...], ...]
+    expired_ms: int = 0
 
 
 class PastList(ListAnswer[PastEvent]):
@@ -1151,13 +1179,6 @@ class Invitation(Answer):
         from parkingd.peers.secrets.invitation import joining_command  # noqa: PLC0415 - it is slow
 
         return joining_command(name, self.cluster, self.invitation)
-
-
-class Backup(Answer):
-    """The answer of `backup`."""
-
-    path: str
-    bytes: int
 
 
 class Event(Record):

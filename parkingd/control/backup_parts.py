@@ -14,6 +14,7 @@ from queue import Empty, SimpleQueue
 from typing import BinaryIO, Final
 
 from parkingd.carpark.api.commands import Backup
+from parkingd.carpark.api.document_shapes import BackupPart
 from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
 from parkingd.protocol.api.outcome import ErrorCode, Failure
@@ -56,8 +57,7 @@ class BackupParts:
                     size = os.fstat(file.fileno()).st_size
                     while True:
                         data = os.pread(file.fileno(), PART_BYTES, offset)
-                        body = {"copy": copy, "bytes": size, "data": data}
-                        in_loop(control.reply_document, handle, "BackupPart", body)
+                        in_loop(control.reply, handle, BackupPart(copy, data, size))
                         if offset + len(data) >= size:
                             break
                         handle, offset = self._requests[copy].get(timeout=IDLE_S)

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import assert_never
 
 from parkingd import __version__
+from parkingd.carpark.api import document_shapes as shapes
 from parkingd.carpark.api.commands import (
     Backup,
     Direct,
@@ -31,7 +32,6 @@ from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.trial import trial
-from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.peers.discovery.search import JOINED_MAX, Search
 from parkingd.peers.secrets.invitation import Invitation
 from parkingd.protocol.api.facts import ActionTaken, Fact
@@ -62,7 +62,7 @@ class DaemonVerbs:
         isolation: IsolationSwitch,
         cameras: Mapping[str, CameraReader],
         observe: Callable[[Fact], None],
-        machine: Callable[[], Document],
+        machine: Callable[[], shapes.Machine],
     ) -> None:
         """``invite``: creates an invitation to this node, given its validity in seconds."""
         self._loop = loop
@@ -83,10 +83,9 @@ class DaemonVerbs:
         """Handle a request. The reply is sent at once, or when the disk I/O completes."""
         match verb:
             case Version():
-                body = {"version": __version__, "wire": WIRE_VERSION}
-                self._control.reply_document(handle, "Version", body)
+                self._control.reply(handle, shapes.Version(__version__, WIRE_VERSION))
             case ReadMachine():
-                self._control.reply_document(handle, "Machine", self._machine())
+                self._control.reply(handle, self._machine())
             case Invite(valid_s=valid_s):
                 self._observe(ActionTaken("invite", verb.by))
                 self._reply_invitation(handle, self._invite(valid_s))
@@ -115,13 +114,9 @@ class DaemonVerbs:
                 assert_never(verb)
 
     def _reply_invitation(self, handle: int, invitation: Invitation) -> None:
-        body = {
-            "invitation": str(invitation),
-            "cluster": invitation.cluster,
-            "addresses": [str(address) for address in invitation.addresses],
-            "until": rfc3339(invitation.until_s * 1_000),
-        }
-        self._control.reply_document(handle, "Invitation", body)
+        addresses, until_ms = tuple(map(str, invitation.addresses)), invitation.until_s * 1_000
+        answer = shapes.Invitation(str(invitation), invitation.cluster, addresses, until_ms)
+        self._control.reply(handle, answer)
 
     def _join(self, handle: int, address: Address) -> None:
         if not self._search.add_peer(address):
@@ -132,7 +127,7 @@ class DaemonVerbs:
             )
             self._control.reply(handle, failure)
             return
-        self._control.reply_document(handle, "Join", {"address": str(address)})
+        self._control.reply(handle, shapes.Join(str(address)))
 
     def _try_camera(self, handle: int, verb: TryCamera) -> None:
         readers = self._cameras
@@ -141,8 +136,7 @@ class DaemonVerbs:
             hint = "`parkingd-ctl cameras` shows the nodes of each camera"
             self._control.reply(handle, Failure(ErrorCode.USAGE, reason, hint))
             return
-        body = trial(readers[verb.name], verb.message, wall_ms() / 1_000)
-        self._control.reply_document(handle, "CameraTrial", body)
+        self._control.reply(handle, trial(readers[verb.name], verb.message, wall_ms() / 1_000))
 
     def _back_up(self, handle: int, verb: Backup) -> None:
         if (path := verb.path) is None:
@@ -166,4 +160,4 @@ class DaemonVerbs:
             reason = f"the backup {path} was written but cannot be found: {gone.strerror}"
             self._control.reply(handle, Failure(ErrorCode.STORAGE_FAILED, reason, "make another"))
             return
-        self._control.reply_document(handle, "Backup", {"path": path, "bytes": size})
+        self._control.reply(handle, shapes.Backup(path, size))

@@ -3,10 +3,11 @@
 from datetime import datetime, tzinfo
 
 from parkingd.carpark.api.commands import ReadGroupReport
+from parkingd.carpark.api.document_shapes import GroupReport, GroupTraffic
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.steps import run_in_steps
 from parkingd.formats.documents.car_events import HOUR_MS
-from parkingd.formats.documents.document_values import Document, midnight_ms, rfc3339
+from parkingd.formats.documents.document_values import midnight_ms
 from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values import past as values
 from parkingd.storage.history.journal import ReplySink
@@ -34,7 +35,7 @@ def serve_group_report(
         sink.reply(handle, Failure(ErrorCode.NOT_READY, reason, hint))
         return
 
-    def body_of(found: values.PastAnswer) -> Document | Failure:
+    def answer_of(found: values.PastAnswer) -> GroupReport | Failure:
         assert isinstance(found, values.GroupUsages)
         if found.missing_ms:
             first = datetime.fromtimestamp(found.missing_ms / 1_000, zone).astimezone(zone)
@@ -42,21 +43,21 @@ def serve_group_report(
             reason = f"this node lacks the groups of cars before {time}"
             return Failure(ErrorCode.NOT_KEPT, reason, "begin there, or ask a node that ran then")
         begins_ms = max(found.since_ms, found.known_ms)
-        return {
-            "since": rfc3339(found.since_ms),
-            "until": rfc3339(found.until_ms),
-            "known_since": rfc3339(begins_ms) if begins_ms > found.since_ms else None,
-            "groups_since": rfc3339(groups_ms) if groups_ms > begins_ms else None,
-            "is_copying": False,
-            "items": list(map(_item, found.groups)),
-        }
+        return GroupReport(
+            since=found.since_ms,
+            until=found.until_ms,
+            known_since=begins_ms if begins_ms > found.since_ms else None,
+            groups_since=groups_ms if groups_ms > begins_ms else None,
+            is_copying=False,
+            items=tuple(map(_item, found.groups)),
+        )
 
     def read_journal(inside: dict[str, values.CarInside] | None) -> None:
         if inside is None:
             sink.reply(handle, INTERNAL_ERROR)
             return
         query = values.ReadGroupUsage(since_ms, until_ms, inside)
-        past.group_usage(handle, query, sink, body_of)
+        past.group_usage(handle, query, sink, answer_of)
 
     run_in_steps(queries.cars_inside(), read_journal)
 
@@ -67,13 +68,13 @@ def _month_ms(at_ms: int, zone: tzinfo | None) -> int:
     return max(0, midnight_ms(round(first.timestamp() * 1_000), zone))
 
 
-def _item(usage: values.GroupUsage) -> Document:
-    return {
-        "group": usage.group or None,
-        "entries": usage.entries,
-        "hours": round(usage.parked_ms / HOUR_MS, 2),
-        "peak": usage.peak,
-        "inside": usage.inside,
-        "inside_hours": round(usage.inside_ms / HOUR_MS, 2),
-        "no_exit": usage.no_exit,
-    }
+def _item(usage: values.GroupUsage) -> GroupTraffic:
+    return GroupTraffic(
+        group=usage.group or None,
+        entries=usage.entries,
+        hours=round(usage.parked_ms / HOUR_MS, 2),
+        peak=usage.peak,
+        inside=usage.inside,
+        inside_hours=round(usage.inside_ms / HOUR_MS, 2),
+        no_exit=usage.no_exit,
+    )

@@ -10,13 +10,15 @@ from functools import partial
 from typing import Final
 
 from parkingd.carpark.api.commands import SearchPlates
+from parkingd.carpark.api.document_shapes import Office, SearchResult
 from parkingd.carpark.operator.queries.office import OfficeQueries
 from parkingd.control.pictures import Pictures
 from parkingd.control.steps import run_in_steps
 from parkingd.core.plates.normalization import normalise_plate, without_region
 from parkingd.errors import StorageError
 from parkingd.formats.documents import office
-from parkingd.formats.documents.document_values import Document, midnight_ms
+from parkingd.formats.documents.document_values import midnight_ms
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.values import past as values
 from parkingd.storage.current_store import CurrentStore
@@ -59,19 +61,19 @@ class OfficeVerbs:
         """Serve the verb ``office``."""
 
         def on_answer(answer: values.PastAnswer | StorageError) -> None:
-            self._reply(handle, "Office", partial(self._office_body, answer))
+            self._reply(handle, "Office", partial(self._office, answer))
 
         self._query(values.ReadLatest(midnight_ms(wall_ms())), on_answer)
 
-    def _office_body(self, answer: values.PastAnswer | StorageError) -> Document:
+    def _office(self, answer: values.PastAnswer | StorageError) -> Office:
         past = None
         now = read_now()
         has_pictures = self._pictures.is_on()
         if isinstance(answer, values.Latest):
             past = office.office_past(answer, past_item, self._oldest_ms(), wall_ms() - DAY_MS)
             past = office.with_record(past, self.queries, self._pictures.id_for, now)
-        body = office.office_body(self._site(), self.queries.view(now), past)
-        return body | {"has_pictures": has_pictures}
+        view = self.queries.view(now)
+        return office.office_of(self._site(), view, past, has_pictures=has_pictures)
 
     def search(self, handle: int, asked: SearchPlates) -> None:
         """Serve the verb ``search``."""
@@ -79,10 +81,10 @@ class OfficeVerbs:
         query = values.FindPlates(key, asked.limit, self._oldest_ms())
 
         def on_answer(answer: values.PastAnswer | StorageError) -> None:
-            body_of = partial(self._search_body, query, answer)
+            answer_of = partial(self._search_result, query, answer)
             run_in_steps(
                 self.queries.search_texts(asked.text),
-                lambda named: self._reply(handle, "SearchResult", partial(body_of, named or {})),
+                lambda named: self._reply(handle, "SearchResult", partial(answer_of, named or {})),
             )
 
         if key:
@@ -90,12 +92,12 @@ class OfficeVerbs:
         else:
             on_answer(values.PastSlice((), None))
 
-    def _search_body(
+    def _search_result(
         self,
         query: values.FindPlates,
         answer: values.PastAnswer | StorageError,
         named: dict[str, str],
-    ) -> Document:
+    ) -> SearchResult:
         lines = answer.lines if isinstance(answer, values.PastSlice) else ()
         last = {it.plate: past_item(it) for it in lines}
         seen_ms = {it.plate: it.at_ms for it in lines if it.plate}
@@ -105,7 +107,7 @@ class OfficeVerbs:
             for plate, match in plates[: query.limit]
         ]
         has_journal = not isinstance(answer, StorageError)
-        return {"items": items, "more": len(plates) > query.limit, "has_journal": has_journal}
+        return SearchResult(tuple(items), more=len(plates) > query.limit, has_journal=has_journal)
 
     def _query(
         self, query: values.PastQuery, then: Callable[[values.PastAnswer | StorageError], None]
@@ -137,10 +139,9 @@ class OfficeVerbs:
         timer = self._loop.call_later(PATIENCE_MS / 1_000, check)
         self._store.store.query_past(query, on_done)
 
-    def _reply(self, handle: int, kind: str, body_of: Callable[[], Document]) -> None:
+    def _reply(self, handle: int, kind: str, answer_of: Callable[[], Outcome]) -> None:
         try:
-            body = body_of()
+            answer = answer_of()
         except Exception as error:  # noqa: BLE001 - see `request_errors`
-            self._sink.reply(handle, fail_request(kind, error))
-            return
-        self._sink.reply_document(handle, kind, body)
+            answer = fail_request(kind, error)
+        self._sink.reply(handle, answer)

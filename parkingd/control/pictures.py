@@ -13,13 +13,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from parkingd.carpark.api.document_shapes import PastEvent
 from parkingd.control.steps import run_in_steps
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import may_be_misreadings
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.formats.cameras.pictures import extract
 from parkingd.formats.cameras.readings import Car, Reading
-from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.office import CARS_SHOWN
 from parkingd.system.clock import boot_ms
 
@@ -146,7 +146,7 @@ class Pictures:
             extract(self._held[picture], content_type), finish, lambda: picture in self._held
         )
 
-    def id_for(self, event: Document) -> str | None:
+    def id_for(self, event: PastEvent) -> str | None:
         """The id of the picture of this event at a gate. Call `is_on` first."""
         for it in self._held:
             if it.gate == event["gate"] and (event.get("plate"), event.get("request")) in it.lines:

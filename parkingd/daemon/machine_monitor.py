@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
+from parkingd.carpark.api.document_shapes import Machine
 from parkingd.config import Config
 from parkingd.config.camera_checks import brokerless_faults, camera_faults
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
@@ -20,7 +21,6 @@ from parkingd.core.time.ids import Now
 from parkingd.daemon.assembly import advertised_at
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.registry import CameraRegistry
-from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.node.node import Node
 from parkingd.peers.discovery.addresses import advertised_addresses, has_link_to, holds, own_network
 from parkingd.protocol.api.facts import (
@@ -100,22 +100,21 @@ class MachineMonitor:
             self._check_python()
             self._check_network()
 
-    def describe(self, view: DaemonView, api: Address | None) -> Document:
-        """The body of the answer `Machine`."""
+    def describe(self, view: DaemonView, api: Address | None) -> Machine:
+        """The answer of the verb ``machine``."""
         config = self._config
         times_s = self.backups.times_s if self.backups else ()
         expiries_s = view.certificate_expiries_s
-        changed_ms = view.node.state.metadata.devices_changed_ms
-        return {
-            "data_dir": config.data_dir and str(config.data_dir),
-            "free_bytes": self._free_bytes(),
-            "certificates": {key: rfc3339(at_s * 1_000) for key, at_s in expiries_s.items()},
-            "clock_offsets_s": dict(clock_offsets_s(view)),
-            "api_port": None if api is None else api.port,
-            "backup_dir": config.backup_dir and str(config.backup_dir),
-            "backups": [rfc3339(at_s * 1_000) for at_s in times_s],
-            "devices_changed": None if changed_ms is None else rfc3339(changed_ms),
-        }
+        return Machine(
+            data_dir=str(config.data_dir) if config.data_dir else None,
+            free_bytes=self._free_bytes(),
+            certificates=tuple((key, at_s * 1_000) for key, at_s in expiries_s.items()),
+            clock_offsets_s=clock_offsets_s(view),
+            api_port=None if api is None else api.port,
+            backup_dir=str(config.backup_dir) if config.backup_dir else None,
+            backups=tuple(at_s * 1_000 for at_s in times_s),
+            devices_changed=view.node.state.metadata.devices_changed_ms,
+        )
 
     def _check_cameras(self, node: Node, tokens: Tokens | None) -> None:
         """Warn of the cameras that cannot work with the present gates, tokens and broker."""

@@ -8,13 +8,13 @@ import contextlib
 import threading
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final
+from typing import Final, cast
 
+from parkingd.carpark.api import document_shapes as shapes
 from parkingd.carpark.api.arguments import past_cursor
 from parkingd.carpark.api.commands import LINES_MAX, ReadCounts
 from parkingd.errors import StorageError
-from parkingd.formats.documents.document_values import Document, rfc3339
-from parkingd.protocol.api.outcome import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.values.lines import LineFilter, Occurrence
 from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadGroupUsage, ReadPast
 from parkingd.storage.current_store import CurrentStore
@@ -48,7 +48,7 @@ class PastReader:
 
     def counts(self, handle: int, asked: ReadCounts, sink: ReplySink) -> None:
         """Serve the verb ``counts``."""
-        on_done = self._replier(handle, sink, "Counts", Counts._asdict)
+        on_done = self._replier(handle, sink, "Counts", _counts)
         self._store.store.read_counts(asked.since_ms, on_done)
 
     def lines(self, handle: int, asked: ReadPast, sink: ReplySink) -> None:
@@ -56,22 +56,22 @@ class PastReader:
         oldest_ms = self._oldest_ms()
         since_ms = max(asked.filter.since_ms or 0, oldest_ms)
         query = asked._replace(filter=asked.filter._replace(since_ms=since_ms))
-        body_of = partial(_page, asked.filter, oldest_ms, is_copying=self.is_copying())
-        self._store.store.query_past(query, self._replier(handle, sink, "PastList", body_of))
+        answer_of = partial(_page, asked.filter, oldest_ms, is_copying=self.is_copying())
+        self._store.store.query_past(query, self._replier(handle, sink, "PastList", answer_of))
 
     def group_usage(
         self,
         handle: int,
         query: ReadGroupUsage,
         sink: ReplySink,
-        body_of: Callable[[PastAnswer], Document | Failure],
+        answer_of: Callable[[PastAnswer], Outcome],
     ) -> None:
         """Replay the journal for the verb ``group_report``."""
         if not self._replays.acquire(blocking=False):
             reason = f"this node is already computing {REPLAYS_MAX} reports by group"
             sink.reply(handle, Failure(ErrorCode.OVERLOADED, reason, "try again in a moment"))
             return
-        reply = self._replier(handle, sink, "GroupReport", body_of)
+        reply = self._replier(handle, sink, "GroupReport", answer_of)
 
         def on_done(found: PastAnswer | StorageError) -> None:
             self._replays.release()
@@ -109,20 +109,17 @@ class PastReader:
         self._store.store.finish_erasures(on_done)
 
     def _replier[T](
-        self, handle: int, sink: ReplySink, kind: str, body_of: Callable[[T], Document | Failure]
+        self, handle: int, sink: ReplySink, kind: str, answer_of: Callable[[T], Outcome]
     ) -> Callable[[T | StorageError], None]:
         def reply(found: T | StorageError) -> None:
             if isinstance(found, StorageError):
                 sink.reply(handle, _failure(found))
                 return
             try:
-                body = body_of(found)
+                answer = answer_of(found)
             except Exception as error:  # noqa: BLE001 - see `request_errors`
-                body = fail_request(kind, error)
-            if isinstance(body, Failure):
-                sink.reply(handle, body)
-            else:
-                sink.reply_document(handle, kind, body)
+                answer = fail_request(kind, error)
+            sink.reply(handle, answer)
 
         def on_done(found: T | StorageError) -> None:
             with contextlib.suppress(RuntimeError):  # The event loop has closed.
@@ -135,23 +132,26 @@ def _failure(error: StorageError) -> Failure:
     return Failure(ErrorCode.STORAGE_FAILED, str(error), error.hint)
 
 
-def _page(wanted: LineFilter, oldest_ms: int, found: PastAnswer, *, is_copying: bool) -> Document:
+def _counts(found: Counts) -> shapes.Counts:
+    return shapes.Counts(found.known_ms, found.next_ms, found.gates, found.lot, found.expired_ms)
+
+
+def _page(
+    wanted: LineFilter, oldest_ms: int, found: PastAnswer, *, is_copying: bool
+) -> shapes.PastList:
     assert isinstance(found, PastSlice)
-    body: Document = {
-        "items": list(map(past_item, found.lines)),
-        "next": found.next and past_cursor(found.next),
-    }
     begins_ms = max(oldest_ms, found.begins_ms)
-    if wanted.begins_before(begins_ms):
-        body["known_since"] = rfc3339(begins_ms)
-    if is_copying:
-        body["is_copying"] = True
-    return body
+    return shapes.PastList(
+        items=tuple(map(past_item, found.lines)),
+        next=found.next and past_cursor(found.next),
+        known_since=begins_ms if wanted.begins_before(begins_ms) else None,
+        is_copying=is_copying,
+    )
 
 
-def past_item(line: Occurrence) -> Document:
-    """The JSON document of a shared line. It has no ``seq``. A denial has no ``dot``, because its
-    number is not that of an event."""
-    item = line_document(line if (line.event or 0) > 0 else line._replace(event=None))
-    del item["seq"]
-    return item
+def past_item(line: Occurrence) -> shapes.PastEvent:
+    """A shared line as an event. It has no ``seq``. A denial has no ``dot``, because its number is
+    not that of an event."""
+    event = line_document(line if (line.event or 0) > 0 else line._replace(event=None))
+    del cast("dict[str, object]", event)["seq"]
+    return event

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from parkingd.carpark.api import document_shapes as shapes
 from parkingd.carpark.api import notify_commands as notify
 from parkingd.carpark.api.commands import (
     ApplyDevices,
@@ -427,14 +428,13 @@ class RunningServer:
     def _on_direct(self, handle: int, direct: Direct) -> None:
         match direct:
             case Version():
-                self.server.reply_document(handle, "Version", {"version": "0.1", "wire": 1})
+                self.server.reply(handle, shapes.Version("0.1", 1))
             case Isolate(duration_s=seconds):
                 self.server.reply(handle, Isolation(float(seconds) if seconds else None))
             case Backup(path=None):
-                part = {"copy": "1", "bytes": 4096, "data": bytes(4096)}
-                self.server.reply_document(handle, "BackupPart", part)
+                self.server.reply(handle, shapes.BackupPart("1", bytes(4096), 4096))
             case Backup(path=path):
-                self.server.reply_document(handle, "Backup", {"path": path, "bytes": 4096})
+                self.server.reply(handle, shapes.Backup(path, 4096))
 
     def on_loop(self, act: Callable[[], None]) -> None:
         self._loop.call_soon_threadsafe(act)

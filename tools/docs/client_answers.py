@@ -5,19 +5,24 @@ the outcome. The tables here list only where the Python interface departs from t
 answer or a new field needs no entry.
 """
 
-import dataclasses
 import inspect
 import json
 import textwrap
 from collections.abc import Iterable
 from types import NoneType, UnionType
-from typing import Any, Final, Union, get_args, get_origin
+from typing import Any, Final, Union, get_args, get_origin, is_typeddict
 
 from parkingd.carpark.api import document_shapes, outcomes
 from parkingd.carpark.api.denials import DECISIONS, REASONS
 from parkingd.core.lot.gates import FencingToken
 from parkingd.formats.documents.document_values import SPARSE_COLUMNS
-from parkingd.formats.documents.documents import form_or_type, json_fields
+from parkingd.formats.documents.documents import (
+    form_or_type,
+    is_record,
+    json_fields,
+    lineage,
+    value_type,
+)
 from parkingd.protocol.api.json_forms import Form
 from parkingd.protocol.api.outcome import Failure
 
@@ -38,6 +43,9 @@ _ANSWERS: Final = (
     document_shapes.Office,
     document_shapes.SearchResult,
     document_shapes.Machine,
+    document_shapes.Backup,
+    document_shapes.BackupPart,
+    document_shapes.Counts,
     document_shapes.PastList,
     document_shapes.EventList,
     document_shapes.ListPreview,
@@ -99,6 +107,7 @@ _TYPES: Final = {
     Form.DOT: "Dot",
     FencingToken: "Fence",
     bytes: "str",
+    Form.BINARY: "bytes",
     NoneType: "None",
     **{simple: simple.__name__ for simple in (str, int, float, bool)},
 }
@@ -138,10 +147,10 @@ class _Module:
         """Add the class for a dataclass or a named tuple, and return its name."""
         name = _CLASS_NAMES.get(record.__name__, record.__name__)
         assert self._records.setdefault(name, record) is record, f"two classes are named {name}"
-        parameters = inspect.signature(record).parameters
-        parent = record.__mro__[1]
-        inherited = parent.__annotations__ if dataclasses.is_dataclass(parent) else {}
-        base = self.add_record(parent) if inherited else "Answer" if is_answer else "Record"
+        parameters = {} if is_typeddict(record) else inspect.signature(record).parameters
+        parents = [it for it in lineage(record)[1:] if not it.__name__.startswith("_")]
+        inherited = parents[0].__annotations__ if parents else {}
+        base = self.add_record(parents[0]) if parents else "Answer" if is_answer else "Record"
         lines: dict[str, str] = {}
         nested: dict[str, list[str]] = {}
         for field, hint, key in json_fields(record):
@@ -160,7 +169,7 @@ class _Module:
             annotation = "int" if key.is_count else self._type(hint)
             if words := _WORDS.get(f"{name}.{place}"):
                 annotation = self._add_words(*words)
-            default = parameters[field].default
+            default = parameters[field].default if parameters else inspect.Parameter.empty
             if key.omit_empty and default is inspect.Parameter.empty:
                 default = () if annotation.endswith("...]") else None
             line = f"{inner}: {annotation}{_default(annotation, default)}"
@@ -196,11 +205,10 @@ class _Module:
     def _type(self, hint: Any) -> str:
         form = form_or_type(hint)
         if form is Form.OBJECT:
-            pair = get_args(get_args(hint)[0])[0]
-            return f"Mapping[str, {self._type(get_args(pair)[1])}]"
+            return f"Mapping[str, {self._type(value_type(hint))}]"
         if form in _TYPES:
             return _TYPES[form]
-        if dataclasses.is_dataclass(form) or hasattr(form, "_fields"):
+        if is_record(form):
             return self.add_record(form)
         if get_origin(form) in (Union, UnionType):
             return " | ".join(map(self._type, get_args(form)))

@@ -1,15 +1,27 @@
-"""The fields of the JSON objects that are not written from an outcome.
+"""The answers that the node does not compute itself, and the items of paged answers.
 
-These are the items of paged answers, which clients build from rows; the answers of the daemon
-itself; and the results of procedures. No code creates instances of these classes. Together with
-`outcomes` they are the source of the OpenAPI document and of the classes of the Python client.
+The daemon builds the answers that derive from `Outcome`. The other classes declare what clients
+compute: the items of rows, and the results of procedures. Together with `outcomes` they are the
+source of the OpenAPI document, the classes of the Python client and the types of the office.
+
+An event is a `TypedDict`, because its fields depend on its type, and the journal passes on the
+fields that another release has stored.
 """
 
-from typing import Annotated, Final
+from typing import Annotated, Final, TypedDict
 
 from parkingd.carpark.api import outcomes
 from parkingd.carpark.api.outcomes import LaterPeriod
-from parkingd.protocol.api.json_forms import Form, HexDot, HexReplica, Omitted, WallMs, Warnings
+from parkingd.core.json_keys import Key
+from parkingd.protocol.api.json_forms import (
+    Form,
+    HexDot,
+    Omitted,
+    WallMs,
+    Warnings,
+    Written,
+)
+from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.values.frozen import frozen
 
 
@@ -125,14 +137,14 @@ ITEMS: Final[dict[type, type]] = {
 
 
 @frozen
-class Join:
+class Join(Outcome):
     """The answer of `join`."""
 
     address: str
 
 
 @frozen
-class Version:
+class Version(Outcome):
     """The answer of `version`."""
 
     version: str
@@ -141,7 +153,7 @@ class Version:
 
 
 @frozen
-class Machine:
+class Machine(Outcome):
     """What `doctor` reads about the machine of a node."""
 
     data_dir: str | None
@@ -156,6 +168,45 @@ class Machine:
     """The times of the daily backups, in the order in which they were made."""
     devices_changed: WallMs | None = None
     """When a device or a recipient was last added or changed. An earlier backup lacks that."""
+
+
+@frozen
+class Backup(Outcome):
+    """The answer of `backup`."""
+
+    path: str
+    bytes: int
+
+
+@frozen
+class BackupPart(Outcome):
+    """One part of a backup that is sent to the client."""
+
+    copy: str
+    """The argument ``copy`` of the request for the next part."""
+    data: Annotated[bytes, Form.BINARY]
+    size: Annotated[int, Key("bytes")]
+    """The size of the whole backup."""
+
+
+CountRows = Annotated[list[list[int]], Written(tuple[tuple[int, ...], ...])]
+
+
+@frozen
+class Counts(Outcome):
+    """The traffic of each quarter of an hour of one period."""
+
+    known_ms: int | None
+    """The time from which the nodes have counted; None if they have not begun. Imports may have
+    reported earlier cars."""
+    next_ms: int | None
+    """The start of the next page of counts; None on the last page."""
+    gates: CountRows
+    """The fields of each `quarters.GateCount`."""
+    lot: CountRows
+    """The fields of each `quarters.LotCount`."""
+    expired_ms: int = 0
+    """The counts of cars before this time have expired."""
 
 
 @frozen
@@ -184,7 +235,7 @@ class Checkup:
 
 
 @frozen
-class Invitation:
+class Invitation(Outcome):
     """The answer of `invite`. It contains the cluster's secret cookie."""
 
     invitation: str
@@ -255,7 +306,7 @@ class GroupTraffic:
 
 
 @frozen
-class GroupReport:
+class GroupReport(Outcome):
     """The entries, hours parked and peak of each group."""
 
     since: WallMs
@@ -286,7 +337,7 @@ class TrialReading:
 
 
 @frozen
-class CameraTrial:
+class CameraTrial(Outcome):
     """What a camera's message would record."""
 
     camera: str
@@ -302,24 +353,31 @@ class Note:
     hint: str
 
 
-@frozen
-class PastEvent:
+TimeText = Annotated[str, Form.TIME]
+ReplicaText = Annotated[str, Form.REPLICA]
+ListedItem = Annotated[dict[str, object], Written(ListedPlate)]
+
+
+class _AnyEvent(TypedDict):
+    time: TimeText
+    type: str
+
+
+class PastEvent(_AnyEvent, total=False):
     """An event of the combined journal of all nodes. It has the fields of its ``type``, as in the
     journal."""
 
-    time: WallMs
-    type: str
     plate: Omitted[str]
     text: Omitted[str]
     """The plate as it was given, or the message of a warning."""
     gate: Omitted[int]
     member: Omitted[str]
-    replica: Omitted[HexReplica]
-    dot: Omitted[HexDot]
+    replica: Omitted[ReplicaText]
+    dot: Omitted[Annotated[list[str | int], Form.DOT]]
     """``[replica, seq]``, the id of what one node has recorded. If several nodes have recorded a
     passage, each copy has its own."""
     reason: Omitted[str]
-    request: Omitted[bytes]
+    request: Omitted[Annotated[str, Written(bytes)]]
     """The request id, which is the same on every node. With the direction, it identifies a passage
     within 24 hours; without a request id, ``dot`` does. ``forget`` removes it. See
     docs/programs/mirror.md."""
@@ -338,6 +396,12 @@ class PastEvent:
     """In the type ``unlisted``: the plate that has got the entry."""
     blocked: Omitted[bool]
     """True if a gate that was held open admitted a denied plate."""
+    missed_exit: Omitted[bool]
+    """True if the entry replaced an earlier stay."""
+    read_as: Omitted[str]
+    """The reading, if it counted as another plate."""
+    like: Omitted[str]
+    """In the type ``similar_plate``: the known plate."""
     matched: Omitted[str]
     stay_s: Omitted[int]
     was: Omitted[str]
@@ -374,9 +438,9 @@ class PastEvent:
     name: Omitted[str]
     # Replicas and warnings.
     ephemeral: Omitted[bool]
-    fenced: Omitted[HexReplica]
-    forgotten: Omitted[HexReplica]
-    returned: Omitted[HexReplica]
+    fenced: Omitted[ReplicaText]
+    forgotten: Omitted[ReplicaText]
+    returned: Omitted[ReplicaText]
     code: Omitted[str]
     # The types ``missed`` and ``begun_anew`` of a stream.
     journal: Omitted[str]
@@ -384,7 +448,6 @@ class PastEvent:
     count: Omitted[int]
 
 
-@frozen
 class Event(PastEvent):
     """An event of the journal. Its ``type`` determines the fields: see docs/reference/events.md."""
 
@@ -501,7 +564,7 @@ class ListPreview:
 
 
 @frozen
-class PastList:
+class PastList(Outcome):
     """One page of the combined journal of all nodes, by time. An event that arrives late is
     inserted among older ones, so follow ``journal`` to get every new event."""
 
@@ -514,23 +577,22 @@ class PastList:
     """True while the node copies the journal of another node, so that events may be missing."""
 
 
-@frozen
-class GateEvent(PastEvent):
+class GateEvent(PastEvent, total=False):
     """A car at a gate: it was admitted, tracked or denied, or it left. A stranded car without
     such a line has the type ``barrier_failed``."""
 
-    inside_since: Omitted[WallMs]
+    inside_since: Omitted[TimeText]
     """For the denial ``already_inside``: when the recorded stay began."""
-    used_since: Omitted[WallMs]
+    used_since: Omitted[TimeText]
     """When the car in ``used_by`` came in, if that stay still counts."""
     barrier: Omitted[str]
     """``failed`` if the barrier has not opened, and ``skipped`` if no pulse was due."""
     barrier_reason: Omitted[str]
-    barrier_time: Omitted[WallMs]
+    barrier_time: Omitted[TimeText]
     """The ``reason`` and the ``time`` of the event ``barrier_failed`` or ``barrier_skipped``."""
-    listed: Omitted[ListedPlate]
+    listed: Omitted[ListedItem]
     """The entry of its plate, as it is now."""
-    alike: Omitted[tuple[ListedPlate, ...]]
+    alike: Omitted[Annotated[list[ListedItem], Written(tuple[ListedPlate, ...])]]
     """For the denial of a plate without an entry: up to four similar entries, blocks first."""
     has_passed: Omitted[bool]
     """For a denial: true if the car has come in, perhaps under a similar plate or with a tag."""
@@ -600,7 +662,7 @@ class OfficeMember:
 
 
 @frozen
-class Office:
+class Office(Outcome):
     """Everything that the first view of the office shows."""
 
     title: str
@@ -635,14 +697,14 @@ class FoundPlate:
     match: str
     """``exact``, ``permit``, ``holder``, ``part``, ``note`` or ``similar``."""
     inside_since: WallMs | None
-    listed: ListedPlate | None
+    listed: ListedItem | None
     last: GateEvent | None
     probably_gone: Omitted[bool] = None
     """True if the stay no longer counts under ``count likely``."""
 
 
 @frozen
-class SearchResult:
+class SearchResult(Outcome):
     """The plates that were found: the best match first, then the most recently seen."""
 
     items: tuple[FoundPlate, ...]
@@ -653,7 +715,7 @@ class SearchResult:
 
 
 @frozen
-class EventList:
+class EventList(Outcome):
     """One page of the journal."""
 
     items: tuple[Event, ...]

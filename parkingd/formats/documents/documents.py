@@ -11,8 +11,8 @@ node's event loop, and the client converts the rows with the same function.
 from collections.abc import Callable, Iterator
 from dataclasses import is_dataclass
 from functools import cache
-from types import UnionType
-from typing import Annotated, Any, Final, Union, get_args, get_origin, get_type_hints
+from types import UnionType, get_original_bases
+from typing import Annotated, Any, Final, Union, get_args, get_origin, get_type_hints, is_typeddict
 
 from parkingd.carpark.api.outcomes import LogPage, Vehicle
 from parkingd.core.json_keys import Key
@@ -26,7 +26,7 @@ from parkingd.formats.documents.document_values import (
     page_items,
     rfc3339,
 )
-from parkingd.protocol.api.json_forms import Form
+from parkingd.protocol.api.json_forms import Form, Written
 from parkingd.protocol.api.outcome import Failure, Outcome
 
 type _Writer = Callable[[Any], Any]
@@ -38,7 +38,8 @@ _WRITERS: Final[dict[object, _Writer | None]] = {
     Form.TIME: rfc3339,
     Form.REPLICA: replica_hex,
     Form.DOT: dot_document,
-    Form.OBJECT: lambda pairs: {str(key): value for key, value in pairs},
+    Form.LOCAL_MINUTE: None,
+    Form.BINARY: None,
     Form.ROWS: None,
     FencingToken: fence_document,
     bytes: bytes.hex,
@@ -68,7 +69,7 @@ def to_fields(part: object) -> Document:
 
 
 def json_fields(record: type) -> Iterator[tuple[str, Any, Key]]:
-    """For each JSON key of a dataclass or named tuple: the field's name, its type, and the key."""
+    """For each JSON key of a record: the field's name, its type, and the key."""
     for name, hint in get_type_hints(record, include_extras=True).items():
         keys = [note for note in getattr(hint, "__metadata__", ()) if isinstance(note, Key)]
         for key in keys or [Key(name)]:
@@ -81,7 +82,29 @@ def form_or_type(hint: Any) -> Any:
     if get_origin(hint) is not Annotated:
         return hint
     bare, *notes = get_args(hint)
+    for note in notes:
+        if isinstance(note, Written):
+            return form_or_type(note.hint)
     return next((note for note in notes if isinstance(note, Form)), bare)
+
+
+def value_type(hint: Any) -> Any:
+    """The type of the values in a field of `Form.OBJECT`."""
+    pairs, *_ = get_args(hint)
+    pair, _ = get_args(pairs)
+    _, value = get_args(pair)
+    return value
+
+
+def is_record(hint: Any) -> bool:
+    """Whether values of this type are JSON objects with declared fields."""
+    return is_dataclass(hint) or hasattr(hint, "_fields") or is_typeddict(hint)
+
+
+def lineage(record: type) -> list[type]:
+    """The record and the records that it derives from, nearest first."""
+    bases = filter(is_record, get_original_bases(record))
+    return [record, *(it for base in bases for it in lineage(base))]
 
 
 @cache
@@ -91,10 +114,17 @@ def _kind_and_writer(outcome: type) -> tuple[str, _Writer]:
 
 def _writer(hint: Any) -> _Writer | None:
     """The converter for values of this type. Raises TypeError if the type has no JSON form."""
+    if any(isinstance(note, Written) for note in getattr(hint, "__metadata__", ())):
+        return None
+    if form_or_type(hint) is Form.OBJECT:
+        write_value = _writer(value_type(hint))
+        if write_value is None:
+            return lambda pairs: {str(key): value for key, value in pairs}
+        return lambda pairs: {str(key): write_value(value) for key, value in pairs}
     hint = form_or_type(hint)
-    if hint in _WRITERS:
-        return _WRITERS[hint]
-    if is_dataclass(hint) or hasattr(hint, "_fields"):
+    if hint in _WRITERS or is_typeddict(hint):
+        return _WRITERS.get(hint)
+    if is_record(hint):
         return _record_writer(hint)
     origin, arguments = get_origin(hint), get_args(hint)
     if origin in (Union, UnionType):

@@ -1,12 +1,22 @@
-"""The documents `Office` and `SearchResult`: the node's state, joined with journal lines."""
+"""The answers `Office` and `SearchResult`: the node's state, joined with journal lines."""
 
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import islice
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, cast
 
 from parkingd.carpark.api.denials import Denial
+from parkingd.carpark.api.document_shapes import (
+    FoundPlate,
+    GateEvent,
+    ListedItem,
+    Office,
+    OfficeGate,
+    OfficeMember,
+    OfficeWarning,
+    PastEvent,
+)
 from parkingd.carpark.device_status.endpoints import barrier_name
 from parkingd.carpark.operator.queries.office import OfficeQueries, OfficeView
 from parkingd.core.lot.device_tables import place_of_camera
@@ -14,11 +24,10 @@ from parkingd.core.plates.normalization import partial_key
 from parkingd.core.plates.similarity import plate_distance
 from parkingd.core.remarks import code_of
 from parkingd.core.time.ids import Now
-from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
+from parkingd.formats.documents.document_values import ms_of, rfc3339
 from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.event_types import AT_GATE, BARRIER_FAILED, BARRIER_SKIPPED, GRANTED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.context.gate_cars import is_same_visit
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import Latest
@@ -42,7 +51,7 @@ CAMERA_FAULTS: Final = (
 
 
 class Site(NamedTuple):
-    """The fields of the `Office` document that the daemon supplies: the title and the URLs."""
+    """The fields of the answer `Office` that the daemon supplies: the title and the URLs."""
 
     title: str
     api_url: str | None
@@ -51,25 +60,25 @@ class Site(NamedTuple):
 
 
 class OfficePast(NamedTuple):
-    """The parts of the `Office` document that come from the journal: the latest cars and changes,
+    """The parts of the answer `Office` that come from the journal: the latest cars and changes,
     and today's traffic by gate."""
 
-    cars: Mapping[int, list[Document]] = {}
-    changes: Sequence[Document] = ()
+    cars: Mapping[int, list[GateEvent]] = {}
+    changes: Sequence[PastEvent] = ()
     entries: Mapping[int, int] = {}
     exits: Mapping[int, int] = {}
-    corrections: Sequence[Document] = ()
+    corrections: Sequence[PastEvent] = ()
 
 
 def office_past(
-    latest: Latest, shown: Callable[[Occurrence], Document], oldest_ms: int, changes_since_ms: int
+    latest: Latest, shown: Callable[[Occurrence], PastEvent], oldest_ms: int, changes_since_ms: int
 ) -> OfficePast:
     """Select the latest cars and changes from the journal, and add up the traffic of each gate.
-    ``shown`` converts a line to a document. Lines before ``oldest_ms`` have expired."""
+    ``shown`` converts a line to an event. Lines before ``oldest_ms`` have expired."""
     at_gate: defaultdict[int, list[Occurrence]] = defaultdict(list)
     at_barrier: defaultdict[int, list[Occurrence]] = defaultdict(list)
-    changes: list[Document] = []
-    corrections: list[Document] = []
+    changes: list[PastEvent] = []
+    corrections: list[PastEvent] = []
     for line in (it for it in latest.lines if it.at_ms >= oldest_ms):
         if line.type == "corrected":
             corrections.append(shown(line))
@@ -84,7 +93,7 @@ def office_past(
             at_barrier[line.gate].append(line)
     cars = {
         gate: [
-            shown(car) | _barrier_fields(outcome)
+            _with_barrier(shown(car), outcome)
             for car, outcome in islice(_visits(at_gate[gate], at_barrier[gate]), CARS_SHOWN)
         ]
         for gate in {*at_gate, *at_barrier}
@@ -95,7 +104,7 @@ def office_past(
         exits[traffic.gate] += traffic.exits
     since = {gate: min(it["time"] for it in own) for gate, own in cars.items() if own}
     corrections = [
-        it for it in corrections if it.get("gate") in since and it["time"] >= since[it["gate"]]
+        it for it in corrections if (gate := it.get("gate")) in since and it["time"] >= since[gate]
     ]
     return OfficePast(cars, changes, entries, exits, corrections)
 
@@ -123,137 +132,148 @@ def _visits(
         yield car, outcomes.get(car)
 
 
-def _barrier_fields(line: Occurrence | None) -> Document:
-    if line is None or line.type not in _WITHOUT_PULSE:
-        return {}
-    reason = {"barrier_reason": line.reason} if line.reason else {}
-    return {"barrier": _WITHOUT_PULSE[line.type], **reason, "barrier_time": rfc3339(line.at_ms)}
+def _with_barrier(event: PastEvent, line: Occurrence | None) -> GateEvent:
+    """The event of a car, with what the last line about its barrier says."""
+    car = cast("GateEvent", event)
+    if line is not None and line.type in _WITHOUT_PULSE:
+        car["barrier"] = _WITHOUT_PULSE[line.type]
+        car["barrier_time"] = rfc3339(line.at_ms)
+        if line.reason:
+            car["barrier_reason"] = line.reason
+    return car
 
 
 def with_record(
-    past: OfficePast, queries: OfficeQueries, picture_of: Callable[[Document], str | None], now: Now
+    past: OfficePast,
+    queries: OfficeQueries,
+    picture_of: Callable[[PastEvent], str | None],
+    now: Now,
 ) -> OfficePast:
     """Add to each car its picture, and what the replicated state knows about its plate."""
     by_hand = [it for cars in past.cars.values() for it in cars if "author" in it and "plate" in it]
 
-    def completed(event: Document) -> Document:
+    def completed(gate: int, event: GateEvent) -> GateEvent:
         found = _gate_event(queries, event, now, by_hand)
-        if found.get("is_waiting") and event is not past.cars[event["gate"]][0]:
+        if found.get("is_waiting") and event is not past.cars[gate][0]:
             found["is_waiting"] = False
         if picture_id := picture_of(event):
             found["picture"] = picture_id
         return found
 
-    return past._replace(cars={gate: list(map(completed, it)) for gate, it in past.cars.items()})
+    cars = {gate: [completed(gate, it) for it in own] for gate, own in past.cars.items()}
+    return past._replace(cars=cars)
 
 
 def _gate_event(
-    queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document] = ()
-) -> Document:
-    """A car's event, with the current facts about its plate and whether its driver still waits
-    (`document_shapes.GateEvent`). ``by_hand``: the latest entries that people have made."""
-    plate = event.get("plate")
-    found = dict(event) if plate is None else _with_plate(queries, event, now, by_hand)
+    queries: OfficeQueries, event: GateEvent, now: Now, by_hand: Sequence[PastEvent] = ()
+) -> GateEvent:
+    """A car's event, with the current facts about its plate and whether its driver still waits.
+    ``by_hand``: the latest entries that people have made."""
+    plate, found = event.get("plate"), event.copy()
+    if plate is not None:
+        found = _with_plate(queries, plate, event, now, by_hand)
     is_stranded = event.get("barrier") == "failed"
     if is_stranded or event["type"] == "denied":
-        since_ms = _ms(event["barrier_time" if is_stranded else "time"])
-        is_at_gate = queries.is_waiting(event.get("gate", 0), plate, since_ms, now)
+        since_ms = _ms((is_stranded and event["barrier_time"]) or event["time"])
+        is_at_gate = queries.is_waiting(event.get("gate") or 0, plate, since_ms, now)
         found["is_waiting"] = is_at_gate and not found.get("has_passed")
     return found
 
 
 def _with_plate(
-    queries: OfficeQueries, event: Document, now: Now, by_hand: Sequence[Document]
-) -> Document:
+    queries: OfficeQueries, plate: str, event: GateEvent, now: Now, by_hand: Sequence[PastEvent]
+) -> GateEvent:
     """The event, with what the replicated state knows about its plate, such as its list entry."""
-    plate = event["plate"]
     facts = queries.plate(plate)
     listed = _listed(queries, plate, now)
-    more: Document = {"text": facts.text, "listed": listed}
+    more = GateEvent(time=event["time"], type=event["type"], text=facts.text, listed=listed)
     if event.get("reason") == Denial.ALREADY_INSIDE:
         more["inside_since"] = _time(facts.since_ms)
-    if "used_by" in event:
-        more["used_since"] = _used_since(queries, event)
+    if used_by := event.get("used_by"):
+        more["used_since"] = _used_since(queries, used_by, event["time"])
     if event["type"] == "denied":
-        more["group"] = listed and listed["group"]  # Released, and most denials record none.
-        reading = partial_key(event.get("text", "")) or plate
-        gate, denied_ms = event.get("gate", 0), _ms(event["time"])
+        reading = partial_key(event.get("text") or "") or plate
+        gate, denied_ms = event.get("gate") or 0, _ms(event["time"])
         has_passed = queries.has_passed(gate, plate, reading, denied_ms, now)
         if listed is None:  # A listed plate is no misreading, however similar those of a fleet are.
-            more["alike"] = []
-            for similar_plate in queries.alike(reading, now):
-                similar = queries.plate(similar_plate)
-                entry = _listed(queries, similar_plate, now)
-                if entry and (entry["access"] == "allow" or entry["state"] == "blocked"):
-                    is_inside = similar.since_ms is not None and not similar.is_gone
-                    more["alike"].append(entry | {"is_inside": is_inside})
-            later = (it for it in by_hand if it["time"] > event["time"])
-            has_passed |= any(plate_distance(reading, it["plate"]) for it in later)
+            more["alike"] = list(_alike(queries, reading, now))
+            later = (it["plate"] for it in by_hand if it["time"] > event["time"])
+            has_passed |= any(plate_distance(reading, it) for it in later if it)
+        else:
+            more["group"] = str(listed["group"])  # Released, and most denials record none.
         more["has_passed"] = has_passed
-    return {name: value for name, value in more.items() if value or name == "alike"} | event
+    known = {name: value for name, value in more.items() if value or name == "alike"}
+    return cast("GateEvent", known | event)
 
 
-def _used_since(queries: OfficeQueries, denial: Document) -> str | None:
+def _alike(queries: OfficeQueries, reading: str, now: Now) -> Iterator[ListedItem]:
+    """The tickets and the blocks in effect of the plates that resemble the reading."""
+    for plate in queries.alike(reading, now):
+        facts = queries.plate(plate)
+        entry = _listed(queries, plate, now)
+        if entry and (entry["access"] == "allow" or entry["state"] == "blocked"):
+            yield entry | {"is_inside": facts.since_ms is not None and not facts.is_gone}
+
+
+def _used_since(queries: OfficeQueries, used_by: str, denied_time: str) -> str | None:
     """When the car that had the permit came in; None if that stay no longer counts."""
-    user = queries.plate(denial["used_by"])
+    user = queries.plate(used_by)
     since = None if user.is_gone else _time(user.since_ms)
-    return since if since and since <= denial["time"] else None
+    return since if since and since <= denied_time else None
 
 
-def _listed(queries: OfficeQueries, plate: str, now: Now) -> Document | None:
+def _listed(queries: OfficeQueries, plate: str, now: Now) -> ListedItem | None:
     if (found := queries.entry(plate, now)) is None:
         return None
     page, state = found
-    return {**_body(page)["items"][0], "state": state}
+    _, body = to_document(page)
+    return {**body["items"][0], "state": state}
 
 
-def _body(outcome: Outcome) -> Document:
-    _, body = to_document(outcome)
-    return body
-
-
-def office_body(site: Site, view: OfficeView, past: OfficePast | None) -> Document:
-    """The body of the `Office` document. ``past``: None if the journal cannot be read."""
+def office_of(
+    site: Site, view: OfficeView, past: OfficePast | None, *, has_pictures: bool
+) -> Office:
+    """The answer of `office`. ``past``: None if the journal cannot be read."""
     cars, changes, entries, exits, corrections = past or OfficePast()
-    gates = [
-        row
-        | {
-            "direction": lane.direction,
-            "has_barrier": lane.has_barrier,
-            "mode_by": lane.mode_by,
-            "mode_since": _time(lane.mode_since_ms),
-            "last_opened": _time(lane.opened_ms),
-            "entries_today": entries.get(row["gate"], 0),
-            "exits_today": exits.get(row["gate"], 0),
-            "cars": cars.get(row["gate"], []),
-            "corrections": [it for it in corrections if it["gate"] == row["gate"]],
-        }
-        for row, lane in zip(_body(view.gates)["items"], view.lanes, strict=True)
-    ]
-    return {
+    gates = tuple(
+        OfficeGate(
+            **row._asdict(),
+            direction=lane.direction,
+            has_barrier=lane.has_barrier,
+            mode_by=lane.mode_by,
+            mode_since=lane.mode_since_ms,
+            last_opened=lane.opened_ms,
+            entries_today=entries.get(row.gate, 0),
+            exits_today=exits.get(row.gate, 0),
+            cars=tuple(cars.get(row.gate, ())),
+            corrections=tuple(it for it in corrections if it["gate"] == row.gate),
+        )
+        for row, lane in zip(view.gates.items, view.lanes, strict=True)
+    )
+    return Office(
         **site._asdict(),
-        "lot": view.lot and _body(view.lot),
-        "gates": gates,
-        "devices": _body(view.devices)["items"],
-        "warnings": list(map(_warning, view.warnings)),
-        "changes": changes,
-        "members": [
-            {"name": it.name, "state": it.state, "office": url} for it, url in view.members
-        ],
-        "has_journal": past is not None,
-    }
+        lot=view.lot,
+        gates=gates,
+        devices=view.devices.items,
+        warnings=tuple(map(_warning, view.warnings)),
+        changes=tuple(changes),
+        members=tuple(OfficeMember(it.name, it.state, url) for it, url in view.members),
+        has_journal=past is not None,
+        has_pictures=has_pictures,
+    )
 
 
-def _warning(it: NodeWarning) -> Document:
+def _warning(it: NodeWarning) -> OfficeWarning:
     cause = code_of(str(it.values.get("reason")))
-    return {
-        "code": it.kind.code,
-        "severity": it.kind.severity.name.lower(),
-        "text": it.text,
-        "remedy": it.remedy,
-        "values": ({"cause": cause} if cause else {}) | it.shown_values,
-        "device": _device(it),
-    }
+    values = {"cause": cause, **it.shown_values} if cause else it.shown_values
+    return OfficeWarning(
+        code=it.kind.code,
+        text=it.text,
+        remedy=it.remedy,
+        values=tuple(values.items()),
+        severity=it.kind.severity.name.lower(),
+        device=_device(it),
+    )
 
 
 def _device(warning: NodeWarning) -> str | None:
@@ -275,18 +295,19 @@ def _device(warning: NodeWarning) -> str | None:
 
 
 def search_item(
-    queries: OfficeQueries, plate: str, match: str, last: Document | None, now: Now
-) -> Document:
+    queries: OfficeQueries, plate: str, match: str, last: PastEvent | None, now: Now
+) -> FoundPlate:
     """One item of a `SearchResult`. ``last``: the plate's latest event at a gate."""
     facts = queries.plate(plate)
-    return {
-        "plate": plate,
-        "text": facts.text or (last or {}).get("text"),
-        "match": match,
-        "inside_since": _time(facts.since_ms),
-        "listed": _listed(queries, plate, now),
-        "last": last and _gate_event(queries, last, now),
-    } | ({"probably_gone": True} if facts.is_gone else {})
+    return FoundPlate(
+        plate=plate,
+        text=facts.text or (last.get("text") if last else None),
+        match=match,
+        inside_since=facts.since_ms,
+        listed=_listed(queries, plate, now),
+        last=_gate_event(queries, _with_barrier(last, None), now) if last else None,
+        probably_gone=facts.is_gone,
+    )
 
 
 def _ms(time: str) -> int:

@@ -2,7 +2,8 @@
 
 A field needs none if JSON has its name and its value. Without an annotation, a tuple becomes a
 list, a dataclass or a named tuple an object, bytes hex digits, and a fencing token
-``[epoch, score, owner]``. `parkingd.formats.documents.documents` applies these rules.
+``[epoch, score, owner]``. A `TypedDict` is JSON already. `parkingd.formats.documents.documents`
+applies these rules.
 """
 
 from collections.abc import Iterable
@@ -29,6 +30,15 @@ class Form(Enum):
     """Pairs of key and value, as one object."""
     ROWS = auto()
     """Bulk data, sent unconverted. `document_values.page_items` converts it to ``items``."""
+    BINARY = auto()
+    """Bytes as they are. Only the control socket can send them."""
+
+
+class Written(NamedTuple):
+    """Marks a value that is JSON already, and is sent as it is."""
+
+    hint: object
+    """The type whose JSON form the value has."""
 
 
 class Remark(NamedTuple):

@@ -20,16 +20,17 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import islice
-from typing import Final, Protocol
+from typing import Final, Protocol, cast
 
 from parkingd.carpark.api.commands import ReadJournal
+from parkingd.carpark.api.document_shapes import Event, EventList
 from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.plates.normalization import may_be_same_car
 from parkingd.core.time.ids import replica_hex
 from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, dot_document, rfc3339
 from parkingd.protocol.api.event_types import DENIED, SNAPSHOT_JOINED
-from parkingd.protocol.api.outcome import ErrorCode, Failure
+from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.values.lines import (
     AHEAD,
     LIKE,
@@ -74,11 +75,8 @@ class LineStore(Protocol):
 class ReplySink(Protocol):
     """The destination of a reply: the control server."""
 
-    def reply(self, handle: int, outcome: Failure) -> None:
-        """Answer with a failure."""
-
-    def reply_document(self, handle: int, kind: str, body: Document) -> None:
-        """Answer with a document."""
+    def reply(self, handle: int, outcome: Outcome) -> None:
+        """Answer the request with this handle."""
 
 
 @dataclass(slots=True)
@@ -295,28 +293,24 @@ class JournalReader:
     def _reply(self, reader: _Reader, next_: int | None = None) -> None:
         self._drop(reader)
         try:
-            items = [line_document(line) for line in reader.found]
+            items = tuple(map(line_document, reader.found))
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._sink.reply(reader.handle, fail_request("journal", error))
             return
-        moved = [[line.seq, by_ms] for line in reader.found if (by_ms := _moved_ms(line))]
-        body = {
-            "items": items,
-            "next": reader.position if next_ is None else next_,
-            "missed": reader.missed or 0,
-            "last": self._last,
-            "journal": self._name,
-        }
-        if moved:
-            body["moved"] = moved
-        if reader.snapshot:
-            body["snapshot"] = reader.snapshot
-        if reader.request.after is None and self._gaps:
-            body["gaps"] = list(map(list, self._gaps))
-        begins_ms = self._beginning_ms(reader)
-        if reader.request.after == 0 and reader.request.filter.begins_before(begins_ms):
-            body["known_since"] = rfc3339(begins_ms)
-        self._sink.reply_document(reader.handle, "EventList", body)
+        asked, begins_ms = reader.request, self._beginning_ms(reader)
+        lacks_start = asked.after == 0 and asked.filter.begins_before(begins_ms)
+        page = EventList(
+            items=items,
+            next=reader.position if next_ is None else next_,
+            last=self._last,
+            missed=reader.missed or 0,
+            journal=self._name,
+            moved=tuple((line.seq, by_ms) for line in reader.found if (by_ms := _moved_ms(line))),
+            known_since=begins_ms if lacks_start else None,
+            snapshot=reader.snapshot,
+            gaps=tuple(self._gaps) if asked.after is None else None,
+        )
+        self._sink.reply(reader.handle, page)
 
     def _beginning_ms(self, reader: _Reader) -> int:
         """The wall time at which the journal begins, for a reader that has started at 0. Unless the
@@ -331,7 +325,7 @@ def _moved_ms(line: Occurrence) -> int:
     return found if isinstance(found, int) else 0
 
 
-def line_document(line: Occurrence) -> Document:
+def line_document(line: Occurrence) -> Event:
     """One line as scripts see it, with the time at which it was first published. Fields without a
     value are left out."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
@@ -353,4 +347,4 @@ def line_document(line: Occurrence) -> Document:
         item.pop(PERMIT, None)  # Version 0.5.0 has left it in lines that it erased.
     elif type_ in LIKE_SHOWN_AS:
         item[LIKE_SHOWN_AS[type_]] = item.pop(LIKE)
-    return item
+    return cast("Event", item)  # The line names its details itself.

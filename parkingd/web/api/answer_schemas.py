@@ -7,7 +7,6 @@ versions add some.
 import ast
 import inspect
 import re
-from dataclasses import is_dataclass
 from functools import cache
 from itertools import pairwise
 from types import ModuleType, NoneType, UnionType
@@ -17,7 +16,13 @@ from parkingd.carpark.api import document_shapes
 from parkingd.carpark.api.outcomes import OUTCOMES
 from parkingd.core.lot.gates import FencingToken
 from parkingd.formats.documents.document_values import SPARSE_COLUMNS
-from parkingd.formats.documents.documents import form_or_type, json_fields
+from parkingd.formats.documents.documents import (
+    form_or_type,
+    is_record,
+    json_fields,
+    lineage,
+    value_type,
+)
 from parkingd.protocol.api.json_forms import Form
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.web.api.arguments import HEX_SCHEMA, Schema
@@ -95,7 +100,7 @@ class AnswerSchemas:
                 name, schema = "items", _array(self._nested(document_shapes.ITEMS[record]))
             else:
                 schema = self._of(int if key.is_count else hint, is_nullable=not key.omit_empty)
-            texts = (about.get((it.__name__, field)) for it in record.__mro__)
+            texts = (about.get((it.__name__, field)) for it in lineage(record))
             if text := next(filter(None, texts), None):
                 schema = schema | {"description": f"Their number: {text}" if key.is_count else text}
             if outer and outer not in found["properties"]:
@@ -112,9 +117,8 @@ class AnswerSchemas:
         if form in _SIMPLE:
             return _SIMPLE[form]
         if form is Form.OBJECT:
-            _, value = get_args(get_args(get_args(hint)[0])[0])
-            return {"type": "object", "additionalProperties": self._of(value)}
-        if is_dataclass(form) or hasattr(form, "_fields"):
+            return {"type": "object", "additionalProperties": self._of(value_type(hint))}
+        if is_record(form):
             return self._nested(form)
         if get_origin(form) in (Union, UnionType):
             members = [self._of(it) for it in get_args(form) if is_nullable or it is not NoneType]

@@ -19,9 +19,11 @@ from parkingd.carpark.api.commands import (
     ReadMembers,
     ReadStatus,
 )
+from parkingd.carpark.api.document_shapes import Counts, EventList
 from parkingd.carpark.api.outcomes import CameraList, GateList, MemberList, Status
 from parkingd.control.calls import NodeCalls
 from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.documents import to_fields
 from parkingd.protocol.api.cluster_outcomes import CandidateList
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.wire.messages import Address
@@ -85,15 +87,15 @@ class OpsService:
         found = await self._ask(asked, LINES_S)
         if isinstance(found, Failure):
             raise Unanswered(found)
-        assert isinstance(found, dict), found
-        return found
+        assert isinstance(found, EventList), found
+        return to_fields(found)
 
     async def read_counts(self, asked: ReadCounts) -> Document | None:
         """Read the counts; None if the node has none. Raises TimeoutError."""
         found = await self._ask(asked, LINES_S)
         if isinstance(found, Failure) and found.code == ErrorCode.TIMED_OUT:
             raise TimeoutError
-        return found if isinstance(found, dict) else None
+        return to_fields(found) if isinstance(found, Counts) else None
 
     async def _ask(
         self, command: Command | Direct, timeout_s: float = ANSWER_S

@@ -9,8 +9,10 @@ from typing import Any
 import pytest
 
 from parkingd.carpark.api.commands import ReadJournal
+from parkingd.carpark.api.document_shapes import EventList
 from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.formats.documents.document_values import rfc3339
+from parkingd.formats.documents.documents import to_fields
 from parkingd.formats.documents.time_corrections import corrected_events
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.facts import Fact
@@ -44,14 +46,9 @@ class Harness:
         loop = asyncio.get_running_loop()
         self.reader = JournalReader(loop, lambda: self.store, self, "0a", last_seq)
 
-    def reply(self, handle: int, outcome: Failure) -> None:
+    def reply(self, handle: int, outcome: EventList | Failure) -> None:
         assert handle not in self.answers
-        self.answers[handle] = outcome
-
-    def reply_document(self, handle: int, kind: str, body: dict[str, Any]) -> None:
-        assert kind == "EventList"
-        assert handle not in self.answers
-        self.answers[handle] = body
+        self.answers[handle] = outcome if isinstance(outcome, Failure) else to_fields(outcome)
 
     def append(self, *lines: Occurrence) -> None:
         """Commit lines and then publish them to the reader, as the daemon does."""

@@ -230,7 +230,7 @@ def test_the_response_to_dahua_acknowledges_and_names_the_device() -> None:
 def test_a_saved_sample_has_the_same_meaning_in_a_trial(sample: Sample) -> None:
     reader, body = Lane(table_of(sample)).reader, sample.body[1]
     for saved in (body, b"POST /a HTTP/1.1\r\nHost: b\r\n\r\n" + body):
-        (item,) = trial(reader, saved_text(saved), NOW_S)["items"]
-        found = f"{item['verb']} {item['plate']}" if item["verb"] else item["meaning"]
+        (item,) = trial(reader, saved_text(saved), NOW_S).items
+        found = f"{item.verb} {item.plate}" if item.verb else item.meaning
         assert found.replace("_", "").lower() == sample.meaning.replace("_", "").lower()
-        assert item["why"]
+        assert item.why

@@ -63,8 +63,8 @@ def test_unifi_names_its_camera_and_its_zones(keys: str, kind: type) -> None:
 )
 def test_only_a_number_is_a_tag(payload: str, meaning: str) -> None:
     reader = Lane(one_way("tag") + 'topic = "tag"').reader
-    (item,) = trial(reader, saved_text(payload), NOW_S)["items"]
-    assert (item["plate"] or item["meaning"]) == meaning
+    (item,) = trial(reader, saved_text(payload), NOW_S).items
+    assert (item.plate or item.meaning) == meaning
 
 
 @pytest.mark.parametrize(
