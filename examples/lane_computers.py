@@ -9,7 +9,8 @@ from typing import Any, Final
 
 from parkingd.cli.demo.car_park_day import Movement
 from parkingd.cli.demo.nodes import AGREE_S_MAX, NAMES, REQUEST_S_MAX, Nodes
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble
+from parkingd.client.control.client import CODE_DAEMON_STOPPED
+from parkingd.client.errors import Error
 from parkingd.testing import LocalCluster, Unexpected
 
 COUNT_S_MAX: Final = 15.0
@@ -71,13 +72,12 @@ class LaneComputers(Nodes):
         """Read all responses. Returns the movements left unacknowledged because the node died."""
         until_s = time.monotonic() + REQUEST_S_MAX
         while sent:
-            reply = self._clients[name].receive(until_s)
-            if not isinstance(reply, Trouble):
-                del sent[reply.id]
-            elif may_die and reply.code == CODE_DAEMON_STOPPED:
-                break
-            else:
-                raise Unexpected(f"{name}: {reply.code}: {reply.reason}")
+            try:
+                del sent[self._clients[name].receive(until_s).id]
+            except Error as error:
+                if may_die and error.code == CODE_DAEMON_STOPPED:
+                    break
+                raise Unexpected(f"{name}: {error.code}: {error.reason}") from None
         return list(sent.values())
 
     def lot(self, expected: int, timeout_s: float = COUNT_S_MAX) -> dict[str, Any]:

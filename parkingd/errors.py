@@ -8,7 +8,7 @@
     ├── OversizeError           a message of this node does not fit into a frame, and is dropped
     ├── RemoteError             their side: bytes or values from another program
     │   └── WireError           a frame that is not a valid message; has a reason for counters
-    └── Error                   the base of the Python client's exceptions: `client.errors`
+    └── Error                   a request to a node has failed: `client.errors`
 
 Any other exception that escapes is a bug. A broken invariant is an ``AssertionError``, which is
 never caught. A full lot or an unknown plate is a value, not an exception.

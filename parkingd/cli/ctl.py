@@ -1,7 +1,7 @@
 """parkingd-ctl: the command-line client of a running daemon.
 
 `main` parses the command line, runs one command and maps its outcome to an exit status and a
-message. Local errors are `LocalError` exceptions; failures that the daemon reports are values. Any
+message. Local errors raise `LocalError`, and failed requests raise `Error`. Any
 other exception is a bug: it is reported in one line with exit status 70, without a traceback.
 
 A failure to print never interrupts a command: the rest of that stream is discarded, and the command
@@ -35,7 +35,8 @@ from parkingd.cli.session.ctl_session import (
 from parkingd.cli.text.flag_parser import cut_at_dashes
 from parkingd.cli.text.streams import guarded, replace_closed_streams, write_error
 from parkingd.cli.text.times import is_local_time
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error, usage_error
 from parkingd.errors import LocalError, UsageError
 from parkingd.system.text_files import trimmed
 from parkingd.system.time_zones import unknown_zone, use_zone, used_zone
@@ -59,7 +60,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         status = _run(argv)
     except LocalError as error:
-        report(sys.stderr, _wants_json(argv), Trouble("usage", str(error), error.hint))
+        report(sys.stderr, _wants_json(argv), usage_error(error))
         status = EXIT_USAGE
     except OSError as error:
         _report_unwritten(argv, error)
@@ -74,8 +75,8 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 def _report_unwritten(argv: Sequence[str], error: OSError) -> None:
     reason = f"{error.filename or 'standard output'}: {error.strerror}"
-    trouble = Trouble("output", reason, "free some space there, or write elsewhere")
-    report(sys.stderr, _wants_json(argv), trouble)
+    failure = Error("output", reason, "free some space there, or write elsewhere")
+    report(sys.stderr, _wants_json(argv), failure)
 
 
 def _run(argv: Sequence[str]) -> int:
@@ -92,6 +93,8 @@ def _run(argv: Sequence[str]) -> int:
         if "TZ" in os.environ and not used_zone():
             _check_time_zone(command, session)
         return run(command, session)
+    except Error as error:
+        return session.fail(error)
     except KeyboardInterrupt:
         session.fail(_interrupted(session))
         return EXIT_INTERRUPTED
@@ -143,10 +146,10 @@ def _is_import(command: str, session: Session) -> bool:
     return "import" in (command, getattr(session.args, "action", None))
 
 
-def _interrupted(session: Session) -> Trouble:
+def _interrupted(session: Session) -> Error:
     if session.request_id is None:
-        return Trouble("interrupted", "interrupted")
-    return Trouble(
+        return Error("interrupted", "interrupted")
+    return Error(
         "interrupted",
         f"interrupted; {session.may_have}",
         f"retry with --request-id {session.request_id.hex()}",
@@ -180,11 +183,11 @@ def _report_bug(
     while trace is not None:
         place = f"{os.path.basename(trace.tb_frame.f_code.co_filename)}:{trace.tb_lineno}"
         trace = trace.tb_next
-    trouble = Trouble(
+    failure = Error(
         "bug",
         f"this is a bug: {kind.__name__} at {place}: {error}",
         f"please report it, with the command line and {PROGRAM} {__version__}",
     )
-    report(sys.stderr, _wants_json(sys.argv[1:]), trouble)
+    report(sys.stderr, _wants_json(sys.argv[1:]), failure)
     sys.stderr.flush()
     os._exit(EXIT_BUG)

@@ -28,7 +28,6 @@ from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
     ControlClient,
-    Trouble,
     timed_out,
 )
 from parkingd.client.errors import Error, NoAnswer, Refused
@@ -38,7 +37,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import await_end
 
-CLOSED: Final = Trouble("closed", "the program has closed this car park", "connect again")
+CODE_CLOSED: Final = "closed"
 
 _TRANSIENT: Final = frozenset(
     {
@@ -54,7 +53,7 @@ _TRANSIENT: Final = frozenset(
 
 _UNANSWERED: Final = frozenset(
     {
-        CLOSED.code,
+        CODE_CLOSED,
         CODE_NOT_PERMITTED,
         CODE_PROTOCOL_VERSION,
         CODE_TIMED_OUT,
@@ -109,11 +108,11 @@ class Connections:
         """After `leave`, wait up to a few seconds for the daemon's process to exit."""
         await_end(self._socket)
 
-    def take(self, timeout_s: float) -> ControlClient | Trouble:
+    def take(self, timeout_s: float) -> ControlClient:
         """Check out a connection for exclusive use."""
         with self._lock:
             if self.is_closed:
-                return CLOSED
+                raise closed()
             while self._idle:
                 client = self._idle.pop()
                 if client.is_usable():
@@ -174,19 +173,21 @@ class Connections:
                 )
             except LocalError as error:
                 raise senseless(error) from None
-            if not isinstance(answer, Trouble):
+            except Error as error:
+                failure = error
+            else:
                 self._first.pop(request, None)
                 return answer
-            if answer.code in UNCERTAIN or (verb == "enter" and answer.code in UNDECIDED):
+            if failure.code in UNCERTAIN or (verb == "enter" and failure.code in UNDECIDED):
                 doubt = may_have(verb)
             if self.is_closed:
-                answer = CLOSED
+                failure = closed()
             is_late = time.monotonic() + pause_s >= until_s
-            may_retry = not once and answer.code in _TRANSIENT and not is_late and is_wanted()
+            may_retry = not once and failure.code in _TRANSIENT and not is_late and is_wanted()
             if may_retry:
                 time.sleep(pause_s)
             if not may_retry or time.monotonic() >= until_s:  # A busy machine sleeps longer.
-                raise error_of(answer, args.get("request"), doubt)
+                raise error_of(failure, args.get("request"), doubt)
             pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
     def _first_ms(self, request: bytes, began_ms: int) -> int:
@@ -206,33 +207,40 @@ class Connections:
         is_wanted: Callable[[], bool],
         first_ms: int,
         take_items: Callable[[list[Document]], None] | None,
-    ) -> Document | Trouble:
+    ) -> Document:
         left_s = until_s - time.monotonic()
         if not is_wanted() or (left_s <= 0 and verb != "wait"):  # A wait of 0 s checks once.
-            return timed_out(self.name)
+            raise timed_out(self.name)
         client = self.take(left_s)
-        if isinstance(client, Trouble):
-            return client
         client.is_wanted = lambda: not self.is_closed and is_wanted()
-        answer: Document | Trouble = CLOSED
+        is_idle = False
         try:
             answer = client.call(verb, args, until_s - time.monotonic(), first_ms, take_items)
-            return answer if isinstance(answer, Trouble) else _undecided(answer) or answer
+            is_idle = True
+        except Error as error:
+            is_idle = error.node is not None
+            raise
         finally:
-            if isinstance(answer, Trouble) and answer.node is None:
-                client.close()  # A late reply may still arrive on this connection.
-            else:
+            if is_idle:
                 self.give_back(client)
+            else:
+                client.close()  # A late reply may still arrive on this connection.
+        _require_decision(answer)
+        return answer
 
 
-def _undecided(answer: Document) -> Trouble | None:
+def _require_decision(answer: Document) -> None:
     """Treat a denial that only means "no node decided in time" as an error."""
     if answer["kind"] != "Decision" or WARNING_UNKNOWN_MODE in answer["warnings"]:
-        return None
-    if answer["reason"] not in (*UNDECIDED, Denial.DRAINING):
-        return None
-    reason = "no node has decided whether this car may come in"
-    return Trouble(answer["reason"], reason, answer["hint"], answer["node"])
+        return
+    if answer["reason"] in (*UNDECIDED, Denial.DRAINING):
+        reason = "no node has decided whether this car may come in"
+        raise Error(answer["reason"], reason, answer["hint"], answer["node"])
+
+
+def closed() -> Error:
+    """The error for a request after the program has closed the client."""
+    return Error(CODE_CLOSED, "the program has closed this car park", "connect again")
 
 
 def senseless(error: LocalError) -> Refused:
@@ -240,9 +248,10 @@ def senseless(error: LocalError) -> Refused:
     return Refused("usage", str(error), error.hint)
 
 
-def error_of(trouble: Trouble, request: bytes | None = None, doubt: str = "") -> Error:
-    """The exception for this error. ``doubt``: describes the effect the request may have had."""
-    code, reason, hint, node = trouble
+def error_of(error: Error, request: bytes | None = None, doubt: str = "") -> Error:
+    """This error as `Refused` or `NoAnswer`. ``doubt``: describes the effect that the request may
+    have had."""
+    code, reason, hint, node = error.code, error.reason, error.hint, error.node
     id_ = None if request is None else request.hex()
     if code not in _UNANSWERED:
         return Refused(code, reason, hint, node, id_)

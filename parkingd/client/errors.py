@@ -1,6 +1,11 @@
-"""The exceptions of the Python interface: a request was either rejected or not answered."""
+"""The failure of a request: the node has rejected it, or has not answered.
 
-from parkingd.errors import ParkingdError
+Every call to a node raises `Error`. Each interface catches it in one place: `parkingd-ctl` prints
+it and sets the exit status, the HTTP API responds with it, and the Python interface raises it as
+`Refused` or `NoAnswer`.
+"""
+
+from parkingd.errors import LocalError, ParkingdError
 
 
 class Error(ParkingdError):
@@ -30,6 +35,17 @@ class Error(ParkingdError):
 
     def __str__(self) -> str:
         return f"{self.reason}; {self.hint}" if self.hint else self.reason
+
+    def reworded(self, *, reason: str | None = None, hint: str | None = None) -> Error:
+        """The same failure with another reason or hint."""
+        reason = self.reason if reason is None else reason
+        hint = self.hint if hint is None else hint
+        return Error(self.code, reason, hint, self.node, self.request)
+
+
+def usage_error(error: LocalError) -> Error:
+    """A local error as the failure of a request."""
+    return Error("usage", str(error), error.hint)
 
 
 class Refused(Error):

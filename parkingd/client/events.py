@@ -10,8 +10,9 @@ from itertools import chain
 from typing import Final
 
 from parkingd.client.answers import Event, event_of
-from parkingd.client.connections import CLOSED, Connections, error_of, senseless
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
@@ -47,12 +48,10 @@ class _Reader:
         self._is_wanted = is_wanted
         self._client: ControlClient | None = None
 
-    def connect(self) -> ControlClient | Trouble:
+    def connect(self) -> ControlClient:
         """A connection for the next page."""
         if self._client is None:
             client = self._connections.take(self.timeout_s)
-            if isinstance(client, Trouble):
-                return client
             client.is_wanted = self.is_read
             self._client = client
         return self._client
@@ -112,13 +111,11 @@ def coming_events(
     return Events(_events_of(reader, journal.follow(begin)))
 
 
-def shared_events(pages: Iterator[list[Document] | Trouble]) -> Events:
+def shared_events(pages: Iterator[list[Document]]) -> Events:
     """The events of these pages of the combined journal of all nodes. Raises Refused or
     NoAnswer."""
 
-    def events_of(page: list[Document] | Trouble) -> list[Event]:
-        if isinstance(page, Trouble):
-            raise error_of(page)
+    def events_of(page: list[Document]) -> list[Event]:
         return [event_of(each | {"seq": 0}) for each in page]
 
     return Events(map(events_of, chain([next(pages)], pages)))
@@ -127,32 +124,31 @@ def shared_events(pages: Iterator[list[Document] | Trouble]) -> Events:
 def _end(reader: _Reader, journal: JournalPages) -> int:
     try:
         last = journal.end()
-        if isinstance(last, Trouble):
-            raise error_of(last)
         reader.release()
         return last
     except BrokenPipeError:
-        raise error_of(CLOSED) from None
+        raise error_of(closed()) from None
+    except Error as error:
+        raise error_of(error) from None
     except LocalError as error:
         raise senseless(error) from None
     finally:
         reader.close()
 
 
-def _events_of(reader: _Reader, pages: Iterable[Page | Trouble]) -> Iterator[list[Event]]:
+def _events_of(reader: _Reader, pages: Iterable[Page]) -> Iterator[list[Event]]:
     """The events of each page, until the pages end or the reader is closed."""
     try:
         for page in pages:
-            if isinstance(page, Trouble):
-                if page.code != CLOSED.code:
-                    raise error_of(page)
-                return
             reader.release()
             # A reader that starts at 0 has missed nothing: older events have merely expired.
             gone = [missed_event(page)] if page.missed and page.after else []
             yield [event_of(each) for each in (*gone, *page.events)]
     except BrokenPipeError:
         return
+    except Error as error:
+        if error.code != CODE_CLOSED:
+            raise error_of(error) from None
     except LocalError as error:
         raise senseless(error) from None
     finally:

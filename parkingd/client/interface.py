@@ -7,7 +7,6 @@ from parkingd.client.answers import KnownPlate, PastCar
 from parkingd.client.awaited import AsyncCarPark
 from parkingd.client.car_park import CarPark
 from parkingd.client.connections import Connections, error_of
-from parkingd.client.control.client import Trouble
 from parkingd.client.control.target import Target, find_socket
 from parkingd.client.errors import Error, NoAnswer, Refused
 from parkingd.client.operations.conventions import timeout_s
@@ -68,8 +67,8 @@ def _resolve(given: Target, timeout: float | None) -> tuple[Connections, float]:
     except LocalError as error:
         hint = error.hint.replace("--", "").replace("runtime-dir", "runtime_dir")  # Not flags here.
         raise NoAnswer("usage", str(error), hint) from None
-    if isinstance(found, Trouble):
-        raise error_of(found)
+    except Error as error:
+        raise error_of(error) from None
     if found.choice:
         _log.warning("parkingd: %s; name= selects another", found.choice.text)
     return Connections(found.socket, found.choice), seconds

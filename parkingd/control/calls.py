@@ -4,7 +4,8 @@ A call enters the control server where a request from the socket does, but uses 
 checks, deadlines and documents are the same for all clients, and no lane depends on a socket file.
 
 A call ends with its last page, at its timeout, when its client has left, or when its task is
-cancelled. In the last three cases the node learns that the request was abandoned.
+cancelled. In the last three cases the node learns that the request was abandoned. A failed call
+raises `Error`.
 """
 
 import asyncio
@@ -17,18 +18,17 @@ from typing import Any, Final, NamedTuple
 
 from parkingd.carpark.api.commands import ACTOR, JOURNAL_WAIT_S_MAX, VERBS, Command, Direct
 from parkingd.client.control.client import (
-    CODE_USAGE,
     GRACE_S,
     WATCH_S,
-    Trouble,
     checked_frame,
     daemon_s,
     daemon_stopped,
     document_of,
+    error_in,
     items_of,
     timed_out,
-    trouble_of,
 )
+from parkingd.client.errors import Error, usage_error
 from parkingd.client.operations.asking import TakeItems
 from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S
 from parkingd.control.server import Caller, ControlServer
@@ -78,11 +78,11 @@ class NodeCalls:
         args: dict[str, Any],
         arrival: Arrival | None = None,
         timeout_s: float | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Send a request to the node, and return its complete reply. A write without a request id
         gets a random one. Without ``arrival``, the timeout is also the client's deadline. Without
         ``timeout_s``, the verb's default applies."""
-        pages: asyncio.Queue[Reply | Trouble] = asyncio.Queue()
+        pages: asyncio.Queue[Reply | Error] = asyncio.Queue()
         call = _Call(self.server, pages.put_nowait, arrival)
         items: list[Document] = []
         try:
@@ -91,7 +91,7 @@ class NodeCalls:
                 items += items_of(page)
                 if page.last:
                     return document_of(page, items)
-            return page
+            raise page
         finally:
             call.abandon()
 
@@ -102,11 +102,11 @@ class NodeCalls:
         arrival: Arrival | None = None,
         timeout_s: float | None = None,
         take_items: TakeItems | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Send a request from another thread, and block until its reply is complete. That thread
         converts the rows, so a long list does not occupy the event loop. ``take_items``: see
         `ControlClient.call`."""
-        pages: SimpleQueue[Reply | Trouble] = SimpleQueue()
+        pages: SimpleQueue[Reply | Error] = SimpleQueue()
         call = _Call(self.server, pages.put, arrival)
         items: list[Document] = []
         args = self._completed(verb, args)
@@ -115,15 +115,15 @@ class NodeCalls:
         while not self.server.is_closed:
             with suppress(Empty):
                 page = pages.get(timeout=WATCH_S)
-                if isinstance(page, Trouble):
-                    return page
+                if isinstance(page, Error):
+                    raise page
                 if take_items is None:
                     items += items_of(page)
                 else:
                     take_items(items_of(page))
                 if page.last:
                     return document_of(page, items)
-        return daemon_stopped(self.node)
+        raise daemon_stopped(self.node)
 
     async def query(self, command: Command | Direct, deadline_ms: int) -> Outcome | Document:
         """Run a read of one page for the daemon itself. Returns its outcome, or the body of the
@@ -141,10 +141,10 @@ class NodeCalls:
 
 
 class _Call:
-    """One request. Its methods run on the event loop. ``put`` gets its pages, or a Trouble."""
+    """One request. Its methods run on the event loop. ``put`` gets its pages, or an Error."""
 
     def __init__(
-        self, server: ControlServer, put: Callable[[Reply | Trouble], None], arrival: Arrival | None
+        self, server: ControlServer, put: Callable[[Reply | Error], None], arrival: Arrival | None
     ) -> None:
         self._server = server
         self._put = put
@@ -176,7 +176,7 @@ class _Call:
         try:
             frame = checked_frame(Request(0, verb, args, deadline_ms, until_ms, first_ms))
         except UsageError as error:
-            self._put(Trouble(CODE_USAGE, str(error), error.hint))
+            self._put(usage_error(error))
             return
         self._caller = Caller(self._take, has_left)
         server.submit(self._caller, frame)
@@ -190,7 +190,7 @@ class _Call:
 
     def _take(self, page: Reply) -> None:
         if self._caller is not None:
-            self._put(trouble_of(page) if page.kind == "Error" else page)
+            self._put(error_in(page) if page.kind == "Error" else page)
         if page.last:
             self._end()
 

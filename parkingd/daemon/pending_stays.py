@@ -3,7 +3,7 @@
 import asyncio
 from typing import Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import NodeCalls
 from parkingd.node.node import Node
 from parkingd.storage.migrations.unfinished_merge import missing_entries
@@ -22,14 +22,15 @@ async def record_pending_stays(store: SqliteStore, node: Node, calls: NodeCalls)
 
 async def _try_to_record(pending: list[bytes], node: Node, calls: NodeCalls) -> bool:
     """Returns whether the record has all these stays."""
-    waited = await calls.call("wait", {"conditions": [["synced", 1, False]]})
-    if isinstance(waited, Trouble):  # Only the whole record shows which cars have left.
+    try:  # Only the whole record shows which cars have left.
+        await calls.call("wait", {"conditions": [["synced", 1, False]]})
+    except Error:
         return False
-    answers = [
-        await calls.call(
-            "track",
-            {"plate": it.plate, "gate": it.gate, "request": it.request, "time_ms": it.time_ms},
-        )
-        for it in missing_entries(pending, node.state, wall_ms())
-    ]
-    return not any(isinstance(it, Trouble) for it in answers)
+    has_all = True
+    for it in missing_entries(pending, node.state, wall_ms()):
+        args = {"plate": it.plate, "gate": it.gate, "request": it.request, "time_ms": it.time_ms}
+        try:
+            await calls.call("track", args)
+        except Error:
+            has_all = False
+    return has_all

@@ -3,7 +3,8 @@
 from typing import Final
 
 from parkingd.carpark.api.reading_warnings import WARNING_NOTHING_RECORDED
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, Trouble
+from parkingd.client.control.client import CODE_DAEMON_STOPPED
+from parkingd.client.errors import Error
 from parkingd.core.remarks import code_of
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
@@ -23,14 +24,14 @@ node is restarting. A cause that lasts, such as a dead relay, has its own warnin
 
 
 def contact_of(
-    reader: CameraReader, sender: str, reading: Reading, answer: Document | Trouble
+    reader: CameraReader, sender: str, reading: Reading, answer: Document | Error
 ) -> DeviceContact:
     """Describe the result of a camera's message, from one of its readings and the node's answer to
     that reading."""
     camera, offset_s = reader.camera, reader.clock_offset_s
     offset_ms = None if offset_s is None else round(offset_s * 1_000)
     contact = DeviceContact(CAMERA, camera.name, sender, clock_offset_ms=offset_ms)
-    if isinstance(answer, Trouble):
+    if isinstance(answer, Error):
         if answer.code in _NO_REFUSALS:
             return contact._replace(content=Content.CAR, detail=answer.reason)
         cause = Cause.NOT_RECORDED if isinstance(reading, Car) else Cause.NOT_UNDERSTOOD

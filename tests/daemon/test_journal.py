@@ -7,24 +7,22 @@ from typing import Any
 
 import pytest
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.formats.control.control_wire import Reply
 from tests.support.harness import Cluster
+from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S, until
 
 DAY_MS = 24 * 3_600_000
 
 
 def read(client: ControlClient, **asked: Any) -> dict[str, Any]:
-    answer = client.call("journal", asked, TIMEOUT_S)
-    assert not isinstance(answer, Trouble), answer
-    return answer
+    return client.call("journal", asked, TIMEOUT_S)
 
 
 def page(client: ControlClient, id_: int) -> Reply:
-    found = client.page(id_, time.monotonic() + TIMEOUT_S)
-    assert isinstance(found, Reply), found
-    return found
+    return client.page(id_, time.monotonic() + TIMEOUT_S)
 
 
 @pytest.mark.slow
@@ -58,14 +56,14 @@ def test_a_reader_resumes_after_a_restart_and_expired_events_are_deleted_at_star
         ({"plate": "?"}, "plate is not a plate"),
         ({b"\xff": 1}, "unknown argument"),
     ):
-        refused = client.call("journal", nonsense, TIMEOUT_S)
-        assert isinstance(refused, Trouble)
+        refused = outcome(client.call, "journal", nonsense, TIMEOUT_S)
+        assert isinstance(refused, Error)
         assert (refused.code, refused.node) == ("usage", "gary")
         assert said in refused.reason
 
     last = of_car["last"]
     left = client.send("journal", {"after": last, "wait": 30}, TIMEOUT_S)
-    assert not isinstance(client.call("version", {}), Trouble), "the earlier request has arrived"
+    client.call("version", {})  # The earlier request has arrived.
     gary.stop()
     assert page(client, left).body["items"] == [], "a waiting reader gets a response at shutdown"
     client.close()

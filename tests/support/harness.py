@@ -164,9 +164,7 @@ class Daemon:
 
     def client(self, timeout_s: float = TIMEOUT_S) -> ControlClient:
         """A connection to its control socket."""
-        client = ControlClient.connect(self.control, timeout_s)
-        assert isinstance(client, ControlClient), client
-        return client
+        return ControlClient.connect(self.control, timeout_s)
 
     def wait_for(self, *conditions: str, timeout_s: float = TIMEOUT_S) -> None:
         """Run `wait --for` with each condition."""

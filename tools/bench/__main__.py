@@ -14,6 +14,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from parkingd.client.errors import Error
 from tests.system.upgrade.release import PREVIOUS
 from tools.bench import (
     arrivals,
@@ -175,7 +176,7 @@ def main() -> int:
                 figures += measure(runs)
         except Unavailable as reason:
             missing.append({"row": name, "not_measured": str(reason)})
-        except (BenchError, AssertionError, OSError) as error:
+        except (BenchError, Error, AssertionError, OSError) as error:
             failed = True
             missing.append({"row": name, "failed": str(error)})
         except KeyboardInterrupt:

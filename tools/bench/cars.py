@@ -7,7 +7,7 @@ from random import Random
 from string import ascii_uppercase
 from typing import Any, Final
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
 from tools.bench.figures import BenchError
 
 BATCH_ROWS: Final = 500
@@ -45,11 +45,8 @@ def batches(rows: Iterator[Row], count: int) -> list[list[Row]]:
 def ask(
     client: ControlClient, verb: str, args: dict[str, Any] | None = None, timeout_s: float = 30.0
 ) -> dict[str, Any]:
-    """Send a request and return its complete reply. Raises BenchError if there is none."""
-    answer = client.call(verb, args or {}, timeout_s)
-    if isinstance(answer, Trouble):
-        raise BenchError(f"{verb}: {answer.code}: {answer.reason}")
-    return answer
+    """Send a request and return its complete reply. Raises Error if there is none."""
+    return client.call(verb, args or {}, timeout_s)
 
 
 def record(clients: Sequence[ControlClient], requests: Sequence[list[Row]]) -> None:
@@ -69,8 +66,6 @@ def record(clients: Sequence[ControlClient], requests: Sequence[list[Row]]) -> N
         for client, ids in zip(clients, in_flight, strict=True):
             if ids:
                 reply = client.receive(time.monotonic() + REQUEST_TIMEOUT_S)
-                if isinstance(reply, Trouble):
-                    raise BenchError(f"import_rows: {reply.code}: {reply.reason}")
                 ids.discard(reply.id)
                 accepted += reply.body["accepted"]
     if accepted != sum(map(len, requests)):
@@ -86,8 +81,6 @@ def end_wait(client: ControlClient, id_: int, timeout_s: float) -> int:
     """When the reply arrived, in `time.monotonic_ns`. Raises BenchError if the wait failed."""
     page = client.page(id_, time.monotonic() + timeout_s)
     arrived_ns = time.monotonic_ns()
-    if isinstance(page, Trouble):
-        raise BenchError(f"wait: {page.code}: {page.reason}")
     if not page.body["met"]:
         raise BenchError(f"wait: not met: {page.body['conditions']}")
     return arrived_ns

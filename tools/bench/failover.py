@@ -15,9 +15,11 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.formats.control.control_wire import Reply
 from tests.support.harness import frozen
+from tests.support.outcomes import outcome
 from tools.bench.cars import cars
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import View, arrival, gates_of, is_served, owned_by
@@ -201,14 +203,14 @@ def _send(site: Site, client: ControlClient, gates: Sequence[int]) -> None:
         client.send("enter", arrival(next(site.rows), gate), SERVED_S / 2)
 
 
-def _answers(client: ControlClient, count: int, until_s: float) -> list[Reply | Trouble]:
+def _answers(client: ControlClient, count: int, until_s: float) -> list[Reply | Error]:
     """The replies to all requests on this connection, in the order of their arrival."""
-    return [client.receive(until_s) for _ in range(count)]
+    return [outcome(client.receive, until_s) for _ in range(count)]
 
 
-def _refusal(answer: Reply | Trouble) -> str | None:
+def _refusal(answer: Reply | Error) -> str | None:
     """Why the car was not admitted; None if it was."""
-    if isinstance(answer, Trouble):
+    if isinstance(answer, Error):
         return answer.code
     return None if answer.body["decision"] == "admitted" else str(answer.body["reason"])
 

@@ -8,7 +8,6 @@ import time
 from collections import Counter
 from typing import Final
 
-from parkingd.client.control.client import Trouble
 from tools.bench.cars import cars
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import owned_by
@@ -73,9 +72,7 @@ def _leave(site: Site, leaver: str) -> tuple[float, float]:
     begun_s = time.monotonic()
     id_ = site.lanes[leaver].send("leave", {}, LEAVE_S)
     drained_s = site.until_served_without(leaver, begun_s + LEAVE_S) - begun_s
-    page = site.lanes[leaver].page(id_, begun_s + LEAVE_S)
-    if isinstance(page, Trouble):
-        raise BenchError(f"leave: {page.code}: {page.reason}")
+    site.lanes[leaver].page(id_, begun_s + LEAVE_S)
     status = site.nodes[leaver].process.wait(LEAVE_S)
     if status != 0:
         raise BenchError(f"{leaver} left with status {status}")

@@ -15,8 +15,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from tests.support.harness import Cluster, Daemon
+from tests.support.outcomes import outcome
 from tests.system.net.network import Machine
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Unavailable
@@ -79,8 +81,8 @@ class Node(Daemon):
         """Open a connection, which is closed when the node stops."""
         until_s = time.monotonic() + wait_s
         while True:
-            client = ControlClient.connect(self.control, START_S)
-            if not isinstance(client, Trouble):
+            client = outcome(ControlClient.connect, self.control, START_S)
+            if not isinstance(client, Error):
                 self._clients.append(client)
                 return client
             if not self.is_running or time.monotonic() > until_s:

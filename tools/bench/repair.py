@@ -20,6 +20,7 @@ from dataclasses import asdict
 from itertools import islice
 from typing import Final
 
+from parkingd.client.errors import Error
 from tests import ROOT
 from tools.bench import sockets
 from tools.bench.cars import ask, batches, begin_wait, cars, end_wait, record
@@ -200,7 +201,7 @@ def main() -> int:
     Lot.directory = Path(directory) if directory else None
     try:
         figures = run_inside(int(runs), quick=quick == "1")
-    except (BenchError, Unavailable) as error:
+    except (BenchError, Error, Unavailable) as error:
         print(error, file=sys.stderr)
         return 1
     print(json.dumps([asdict(figure) for figure in figures]))

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from itertools import islice
 from typing import Final, NamedTuple
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
 from tools.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
-from tools.bench.figures import BenchError, Figure
+from tools.bench.figures import Figure
 from tools.bench.processes import Lot, Node, processor_s
 
 DEPTHS: Final = (1, 16, 128)
@@ -80,9 +80,7 @@ class Entries:
             self._ask()
         count = in_flight = depth
         while in_flight:
-            reply = self._client.receive(time.monotonic() + ANSWER_S)
-            if isinstance(reply, Trouble):
-                raise BenchError(f"track: {reply.code}: {reply.reason}")
+            self._client.receive(time.monotonic() + ANSWER_S)
             if time.monotonic() - begun_s < stream_s and self._ask():
                 count += 1
             else:

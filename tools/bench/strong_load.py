@@ -11,7 +11,8 @@ from threading import Event
 from types import TracebackType
 from typing import Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
+from tests.support.outcomes import outcome
 from tools.bench.cars import Row, ask, batches, cars, record
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import GATES, arrival
@@ -67,7 +68,7 @@ class Rush(AbstractContextManager["Rush"]):
             except IndexError:
                 return
             request = arrival(car, 1 + place % GATES)
-            while isinstance(answer := client.call("enter", request, REQUEST_S), Trouble):
+            while isinstance(answer := outcome(client.call, "enter", request, REQUEST_S), Error):
                 self.refused[answer.code] += 1
                 if self._stop.wait(PAUSE_S):
                     return

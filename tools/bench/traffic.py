@@ -9,7 +9,9 @@ from random import Random
 from threading import Event
 from typing import Final
 
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, Trouble
+from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON
+from parkingd.client.errors import Error
+from tests.support.outcomes import outcome
 from tools.bench.cars import Row
 from tools.bench.gates import arrival
 from tools.bench.processes import Node
@@ -42,17 +44,17 @@ class LatencyProbe:
         """Send requests until ``stop`` is set or the daemon is gone."""
         while not stop.is_set():
             begun = time.monotonic()
-            answer = self._client.call("lot", {}, REQUEST_S)
+            answer = outcome(self._client.call, "lot", {}, REQUEST_S)
             self.lookups_s.append(time.monotonic() - begun)
-            if isinstance(answer, Trouble):
+            if isinstance(answer, Error):
                 self.refused[f"lot: {answer.code}"] += 1
                 if answer.code in GONE:
                     return
             gate = self._rng.choice(self.gates)
             begun = time.monotonic()
-            answer = self._client.call("enter", arrival(next(self._rows), gate), REQUEST_S)
+            answer = outcome(self._client.call, "enter", arrival(next(self._rows), gate), REQUEST_S)
             self.enters_s.append(time.monotonic() - begun)
-            if isinstance(answer, Trouble):
+            if isinstance(answer, Error):
                 self.refused[answer.code] += 1
                 if answer.code in GONE:
                     return

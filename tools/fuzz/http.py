@@ -33,6 +33,7 @@ from parkingd.web.http.arrival import arrival_now
 from parkingd.web.http.channel import OPENING_BYTES
 from parkingd.web.http.messages import Request
 from parkingd.web.http.pools import Client
+from tests.support.outcomes import outcome
 from tests.support.refusing_node import refusing_node
 from tools.fuzz.cameras import CAMERAS
 from tools.fuzz.control import parse_request
@@ -203,7 +204,7 @@ def _open_arguments() -> Iterator[Run]:
         else:
             request = Request("GET", f"/?{quote_from_bytes(given, '%&=+,')}", {})
         with suppress(UsageError):
-            calls.call_from_thread(verb.name, read_arguments(verb, request, NODE))
+            outcome(calls.call_from_thread, verb.name, read_arguments(verb, request, NODE))
 
     yield run
 

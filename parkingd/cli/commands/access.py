@@ -1,7 +1,6 @@
 """The commands `token` and `user`. Each sends the verb ``COMMAND_ACTION``."""
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
-from parkingd.client.control.client import Trouble
 from parkingd.formats.lists.source_file import read_text
 from parkingd.protocol.values.limits import TOKEN_FILE_BYTES_MAX
 
@@ -13,7 +12,7 @@ def change_access(session: Session) -> int:
     if given.action == "adopt":
         args = {"file": read_text(given.name_or_file, TOKEN_FILE_BYTES_MAX)}
     answer = session.call(f"{command}_{given.action}", args)
-    if isinstance(answer, Trouble) or session.wants_json or given.action == "adopt":
+    if session.wants_json or given.action == "adopt":
         return session.emit(answer)
     name = answer["name"]
     if given.action == "remove":

@@ -5,7 +5,6 @@ from typing import Final
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.cli.text.times import local_time
-from parkingd.client.control.client import Trouble
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.saved import saved_text
 from parkingd.formats.documents.document_values import Document
@@ -34,8 +33,6 @@ def try_camera(session: Session) -> int:
     if len(saved) > FILE_BYTES_MAX:
         raise UsageError("the message is larger than 8 MiB", "let the camera send fewer pictures")
     answer = session.call("try_camera", {"name": session.args.camera, "message": saved_text(saved)})
-    if isinstance(answer, Trouble):
-        return session.emit(answer)
     if session.output == "table":
         session.write(map(printable, _lines(answer)))
     else:

@@ -25,7 +25,8 @@ from parkingd.cli.session.private_output import protect_output
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import duration_s, parse_next
-from parkingd.client.control.client import CODE_NO_DAEMON, Trouble
+from parkingd.client.control.client import CODE_NO_DAEMON
+from parkingd.client.errors import Error, usage_error
 from parkingd.client.operations.conventions import (
     CONDITION_FORMS,
     THRESHOLDS,
@@ -52,9 +53,7 @@ def run(command: str, session: Session) -> int:
 
 def _enter(session: Session) -> int:
     answer = send(session)
-    status = session.emit(answer)
-    if isinstance(answer, Trouble):
-        return status
+    session.show(answer)
     may_be_admitted = WARNING_UNKNOWN_MODE not in answer["warnings"]
     session.advise(answer["hint"], repeat=may_be_admitted and answer["reason"] in UNDECIDED)
     return EXIT_DONE if answer["decision"] == "admitted" else EXIT_NO
@@ -65,13 +64,14 @@ def _exit(session: Session) -> int:
     query never changes the exit status.
     """
     answer = send(session)
-    if isinstance(answer, Trouble) or answer["matched"] != "none":
+    if answer["matched"] != "none":
         return session.emit(answer)
     replica, seq = answer["dot"]
-    unmatched = session.call("unmatched", {"dot": [int(replica, 16), seq]})
-    if isinstance(unmatched, Trouble):
+    try:
+        unmatched = session.call("unmatched", {"dot": [int(replica, 16), seq]})
+    except Error as error:
         session.show(answer)
-        session.warn([f"cannot look up similar plates inside: {unmatched.reason}"])
+        session.warn([f"cannot look up similar plates inside: {error.reason}"])
         return EXIT_DONE
     alike = [stay for item in unmatched["items"] for stay in item["alike"]]
     session.show(answer | {"alike": alike})
@@ -98,7 +98,7 @@ def _where(session: Session) -> int:
 def _conflicts(session: Session) -> int:
     answer = send(session)
     status = session.emit(answer)
-    if not isinstance(answer, Trouble) and answer["items"]:
+    if answer["items"]:
         session.advise(
             "remove the stay that is wrong; if the car has left, `parkingd-ctl exit PLATE GATE`"
             " closes all its stays",
@@ -139,10 +139,10 @@ def _cameras(session: Session) -> int:
 
         return try_camera(session)
     answer = session.call("cameras", {"name": session.args.camera})
-    if not isinstance(answer, Trouble) and not answer["items"]:
+    if not answer["items"]:
         reason = f"no node knows a camera {session.args.camera!r}"
         raise UsageError(reason, "`parkingd-ctl cameras` lists them")
-    if isinstance(answer, Trouble) or session.output != "table":
+    if session.output != "table":
         return session.emit(answer)
     session.write(camera_details(answer))
     return EXIT_DONE
@@ -151,7 +151,7 @@ def _cameras(session: Session) -> int:
 def _leave(session: Session) -> int:
     answer = send(session)
     status = session.emit(answer)
-    if not isinstance(answer, Trouble) and session.socket and not await_end(session.socket):
+    if session.socket and not await_end(session.socket):
         session.warn([f"the node has left, but its process still runs after {ENDED_WAIT_S:.0f} s"])
     return status
 
@@ -234,25 +234,26 @@ def _wait(session: Session) -> int:
         raise UsageError("a condition to wait for is missing", "parkingd-ctl wait --for ready")
     answer = _wait_with_retries(session, {"conditions": conditions})
     status = session.emit(answer)
-    if not isinstance(answer, Trouble) and not answer["met"]:
+    if not answer["met"]:
         return EXIT_TIMED_OUT
     return status
 
 
-def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document | Trouble:
+def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document:
     """Send the `wait` request, retrying until the timeout while no daemon is running."""
     until_s = time.monotonic() + session.timeout_s
     is_reported = False
     while True:
-        answer = session.call("wait", args)
-        if session.choice:
-            answer = session.choice.await_equal(session.call, args, answer)
-        left_s = until_s - time.monotonic() - START_POLL_S
-        if not isinstance(answer, Trouble) or answer.code != CODE_NO_DAEMON or left_s <= 0:
-            return answer
-        if not is_reported and session.output == "table":
-            session.note(answer.code, f"{answer.reason}: waiting for it")
-            is_reported = True
+        try:
+            answer = session.call("wait", args)
+            choice = session.choice
+            return choice.await_equal(session.call, args, answer) if choice else answer
+        except Error as error:
+            if error.code != CODE_NO_DAEMON or time.monotonic() + START_POLL_S >= until_s:
+                raise
+            if not is_reported and session.output == "table":
+                session.note(error.code, f"{error.reason}: waiting for it")
+                is_reported = True
         time.sleep(START_POLL_S)
 
 
@@ -268,10 +269,10 @@ def _backup(session: Session) -> int:
         raise UsageError("a backup is not written to a terminal", "redirect it, or give a file")
     try:
         with open(session.out.fileno(), "wb", closefd=False) as out:
-            answer = write_backup(session.call_batch, out)
+            write_backup(session.call_batch, out)
     except OSError as error:  # A broken pipe too: a part of a backup is none.
-        answer = unwritten("standard output", error)
-    return session.fail(answer) if isinstance(answer, Trouble) else EXIT_DONE
+        raise unwritten("standard output", error) from None
+    return EXIT_DONE
 
 
 def _doctor(session: Session) -> int:
@@ -354,15 +355,12 @@ def _version(session: Session) -> int:
     """Show the versions. The client's own version is shown even if no daemon is reachable or the
     target is ambiguous.
     """
-    answer: Document | Trouble
+    here: Document = {"version": __version__, "control": CONTROL_VERSION}
     try:
         answer = session.call("version", {})
-    except UsageError as error:
-        answer = Trouble("usage", str(error), error.hint)
-    here: Document = {"version": __version__, "control": CONTROL_VERSION}
-    if isinstance(answer, Trouble):
+    except (Error, UsageError) as error:
         session.show(local_document("Version", here | {"daemon": None}))
-        return session.fail(answer)
+        return session.fail(error if isinstance(error, Error) else usage_error(error))
     session.show(answer | here | {"daemon": answer.get("version")})
     return EXIT_DONE
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from parkingd.cli.commands.device_trust import offered_certificates, pinned_line, with_ca_files
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.lists.source_file import read_text
@@ -31,8 +31,6 @@ def _apply(session: Session) -> int:
     args = {"file": file, "dry_run": given.dry_run, "reason": given.reason}
     if (given.yes or _has_person(session)) and not given.dry_run:
         preview = session.call_batch("devices_apply", args | {"dry_run": True})
-        if isinstance(preview, Trouble):
-            return session.fail(preview)
         if removed := preview.get("removed"):
             if not (given.yes or _may_remove(session, removed)):
                 hint = "to keep them, edit the file that `parkingd-ctl devices export` prints"
@@ -40,7 +38,7 @@ def _apply(session: Session) -> int:
                 return EXIT_NO
             args["remove"] = True
     answer = session.call_batch("devices_apply", args)
-    if isinstance(answer, Trouble) or session.wants_json:
+    if session.wants_json:
         return session.emit(answer)
     if session.output == "table":
         lines = (f"{it['change']} {it['device']}: {it['what']}" for it in answer["items"])
@@ -70,7 +68,7 @@ def _may_remove(session: Session, names: list[str]) -> bool:
 
 def _export(session: Session) -> int:
     answer = session.call("devices_export", {})
-    if isinstance(answer, Trouble) or session.wants_json:
+    if session.wants_json:
         return session.emit(answer)
     session.write(answer["file"].splitlines())
     return EXIT_DONE
@@ -80,9 +78,7 @@ def _test(session: Session) -> int:
     """Run `devices test`. Returns `EXIT_NO` if some node could not query the barrier's relay, or
     found it on without a pulse."""
     answer = session.call("device_check", {"gate": int(session.args.subject)})
-    status = session.emit(answer)
-    if isinstance(answer, Trouble):
-        return status
+    session.show(answer)
     if not session.wants_json:
         _propose_fingerprint(session, answer["items"])
     return EXIT_DONE if all(it["state"] == "ok" for it in answer["items"]) else EXIT_NO
@@ -94,8 +90,9 @@ def _propose_fingerprint(session: Session, rows: list[Document]) -> None:
         session.warn(["the nodes see different certificates: check who has the relay's address"])
     if len(offers) != 1:
         return
-    export = session.call_batch("devices_export", {})
-    if isinstance(export, Trouble):
+    try:
+        export = session.call_batch("devices_export", {})
+    except Error:
         return
     gate = str(int(session.args.subject))
     barrier = read_toml(export["file"]).get("gates", {}).get(gate, {}).get("barrier", {})

@@ -9,11 +9,11 @@ from parkingd.carpark.api.document_shapes import Finding
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, exit_status
 from parkingd.cli.text.error_text import by_remedy, wrapped
 from parkingd.cli.text.render import in_colour
-from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.bug_report import bug_report
 from parkingd.client.doctor.checkup import checkup, examine, read
 from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING
 from parkingd.client.doctor.no_daemon import diagnose
+from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.node_warnings import RANKS
@@ -21,10 +21,11 @@ from parkingd.protocol.api.node_warnings import RANKS
 
 def run_doctor(session: Session) -> int:
     """Run the command and return the exit status. Raises UsageError."""
-    readings = read(session.call)
-    if isinstance(readings, Trouble):
-        found = checkup(readings.node, diagnose(readings, session.socket, os.environ))
-        status, readings = exit_status(readings.code), {}
+    try:
+        readings = read(session.call)
+    except Error as error:
+        found = checkup(error.node, diagnose(error, session.socket, os.environ))
+        status, readings = exit_status(error.code), {}
     else:
         found = examine(readings)
         status = EXIT_DONE if found["state"] == OK else EXIT_NO

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
-from parkingd.client.control.client import Trouble, daemon_s, items_of
+from parkingd.client.control.client import daemon_s, items_of
 from parkingd.client.operations.export import csv_header, csv_row, unlisted_cars, vehicle_row
 from parkingd.formats.control.control_wire import Reply
 from parkingd.formats.documents.document_values import API, rfc3339
@@ -26,20 +26,14 @@ _EMPTY_LOG: Final = (
 def run_export(session: Session) -> int:
     """Run the command and return the exit status."""
     client = session.connect()
-    if isinstance(client, Trouble):
-        return session.fail(client)
     chosen = session.args.format or ("jsonl" if session.output in ("json", "jsonl") else "csv")
     is_log, is_csv = session.args.log, chosen == "csv"
     header = [csv_header(is_log=is_log)] if is_csv else []
     unlisted = [] if is_log else unlisted_cars(session.call_batch)
-    if isinstance(unlisted, Trouble):
-        return session.fail(unlisted)
     id_ = client.send("log" if session.args.log else "vehicles", {}, daemon_s(session.timeout_s))
     count = 0
     while True:
         page = client.page(id_, time.monotonic() + session.timeout_s)
-        if isinstance(page, Trouble):
-            return session.fail(page)
         session.write(header)
         header = []
         session.write(

@@ -3,7 +3,7 @@
 from parkingd.cli.grammar.flags import PROGRAM
 from parkingd.cli.session.ctl_session import EXIT_NOT_FOUND, Session
 from parkingd.cli.text.times import parse_time
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.searches import ANYTHING, older, similar, where
 from parkingd.system.clock import wall_ms
 
@@ -12,11 +12,13 @@ def run_where(session: Session) -> int:
     """Run the command and return the exit status. Raises UsageError."""
     answer = where(session.call, session.plate)
     status = session.emit(answer)
-    if isinstance(answer, Trouble) or answer["inside"]:
+    if answer["inside"]:
         return status
     if not session.wants_json and ANYTHING not in session.plate:
-        found = similar(session.call, session.plate)
-        stays = () if isinstance(found, Trouble) else found["items"]
+        try:
+            stays = similar(session.call, session.plate)["items"]
+        except Error:
+            stays = ()
         for other in dict.fromkeys(stay["plate"] for stay in stays):
             session.advise(f"{other} is inside: `{PROGRAM} where {other}`", repeat=False)
     return EXIT_NOT_FOUND

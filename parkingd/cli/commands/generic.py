@@ -8,7 +8,6 @@ from parkingd.cli.grammar.verb_arguments import dest_of, flag_of
 from parkingd.cli.grammar.verb_rows import Row
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.times import parse_event_time
-from parkingd.client.control.client import Trouble
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.system.clock import wall_ms
@@ -26,7 +25,7 @@ def run_plain(session: Session) -> int:
     return session.emit(send(session))
 
 
-def send(session: Session) -> Document | Trouble:
+def send(session: Session) -> Document:
     """Send the command's verb, and return the response. Raises UsageError."""
     described = COMMANDS[session.command]
     call = session.change if described.changes else session.call

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TextIO, cast
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.new_file import new_file
 from parkingd.system.exit_signals import exit_on_termination
 
@@ -25,6 +25,6 @@ def run_into_file(run: Callable[[Session], int], session: Session, path: Path) -
             return status
     except OSError as error:
         reason = f"cannot write {path}: {error.strerror}"
-        return session.fail(Trouble("storage_failed", reason, "give the name of a new file"))
+        raise Error("storage_failed", reason, "give the name of a new file") from None
     finally:
         session.out = out

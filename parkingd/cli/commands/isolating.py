@@ -3,7 +3,6 @@
 from parkingd.carpark.api.commands import ISOLATION_S_MAX
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.times import duration_s
-from parkingd.client.control.client import Trouble
 from parkingd.errors import UsageError
 from parkingd.formats.documents.printable import printable
 
@@ -12,7 +11,7 @@ def run_isolate(session: Session) -> int:
     """Start or end the isolation of the node; return the exit status."""
     seconds = _seconds(session.args.time)
     answer = session.call("isolate", {"duration_s": seconds})
-    if isinstance(answer, Trouble) or session.output != "table":
+    if session.output != "table":
         return session.emit(answer)
     state = f"is cut off from its peers for {seconds} s" if seconds else "is not isolated any more"
     session.write([f"{printable(answer['node'])} {state}"])

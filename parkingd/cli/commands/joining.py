@@ -12,7 +12,8 @@ from parkingd.cli.session.ctl_session import (
     Session,
 )
 from parkingd.cli.text.times import duration_s
-from parkingd.client.control.client import CODE_TIMED_OUT, Trouble
+from parkingd.client.control.client import CODE_TIMED_OUT
+from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_ip_address
@@ -57,16 +58,12 @@ def run_invite(session: Session) -> int:
     if name is not None:
         check_name("node", name)
     members = session.call("members", {})
-    if isinstance(members, Trouble):
-        return session.fail(members)
     states = {item["name"]: item["state"] for item in members["items"]}
     if name is None:
         name = _free_name(set(states))
     elif states.get(name) == "alive":
         raise UsageError(f"a node named {name} is already running", "choose another name")
     answer = session.call("invite", {"valid_s": valid_s})
-    if isinstance(answer, Trouble):
-        return session.fail(answer)
     socket = session.socket
     is_service = bool(socket and socket.is_relative_to(SYSTEM_DIR) and has_service())
     invitation = answer["invitation"]
@@ -100,18 +97,17 @@ def run_join(session: Session) -> int:
         hosts = [address.host] if is_literal else system_lookup(address.host, address.port)
     except (OSError, UnicodeError) as error:
         reason = getattr(error, "strerror", None) or "unknown host"
-        return session.fail(Trouble("usage", f"cannot resolve {address.host}: {reason}"))
+        raise Error("usage", f"cannot resolve {address.host}: {reason}") from None
     response = session.call("join", {"host": address.host, "port": address.port})
-    if isinstance(response, Trouble):
-        return session.fail(response)
     wanted = {str(Address(host, address.port)) for host in hosts}
     best, state = None, "trying"
     while True:
-        found = session.call("discover", {})
-        if isinstance(found, Trouble):
-            if found.code == CODE_TIMED_OUT:
-                return _report_result(session, response, best, state)
-            return session.fail(found)
+        try:
+            found = session.call("discover", {})
+        except Error as error:
+            if error.code != CODE_TIMED_OUT:
+                raise
+            return _report_result(session, response, best, state)
         items = [item for item in found["items"] if item["address"] in wanted]
         best = min(items, key=_rank, default=None)
         state = best["state"] if best is not None else "trying"
@@ -126,7 +122,7 @@ def _report_result(
 ) -> int:
     name = found["name"] if found is not None else None
     if state in _FINAL_STATES:
-        return session.fail(Trouble("usage" if state == "self" else state, *_FINAL_STATES[state]))
+        raise Error("usage" if state == "self" else state, *_FINAL_STATES[state])
     document: Document = response | {"name": name, "state": state, "warnings": []}
     if state == "connected":
         session.show(document)

@@ -11,6 +11,7 @@ plate. A note on standard error says if the journal does not cover the selected 
 """
 
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from operator import itemgetter
 from typing import Any
 
@@ -19,7 +20,7 @@ from parkingd.cli.commands.watching import follow_lines, gap_message
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import local_time, parse_time
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
 from parkingd.client.operations.past_pages import newest_past, past_pages
@@ -28,7 +29,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
-type _Pages = Iterable[list[Document] | Trouble]
+type _Pages = Iterable[list[Document]]
 
 
 class _Coverage:
@@ -51,12 +52,11 @@ class _Coverage:
         verb: str,
         args: dict[str, Any],
         take_items: Callable[[list[Document]], None] | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Read a page of the combined journal, which reaches back at least as far as the own."""
         page = self._session.call_batch(verb, args, take_items)
-        if not isinstance(page, Trouble):
-            self._known_since, self._hint = page.get("known_since"), ""
-            self._is_copying |= page.get("is_copying", False)
+        self._known_since, self._hint = page.get("known_since"), ""
+        self._is_copying |= page.get("is_copying", False)
         return page
 
     def note(self) -> None:
@@ -83,9 +83,7 @@ def run_log(session: Session) -> int:
             "--until is not later than --since", "give an earlier --since or a later --until"
         )
     chosen = Selection(chosen_types(args.types), args.plate, since_ms, until_ms)
-    client = session.connect()
-    if isinstance(client, Trouble):
-        return session.fail(client)
+    session.connect()
     form = args.format or ("jsonl" if session.wants_json else session.output)
     lines = EventLines(form, session.wants_colour, has_seq=not args.shared)
     try:
@@ -103,8 +101,6 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
     args = session.args
     journal = JournalPages(session, chosen, RECONNECT_S)
     last = journal.end()
-    if isinstance(last, Trouble):
-        return session.fail(last)
     journal.corrects_times = lines.form != "jsonl"
     coverage = _Coverage(session)
     pages: _Pages = _own_pages(session, journal, last, coverage)
@@ -117,22 +113,19 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
         journal.corrects_times = False
         return follow_lines(session, journal, last, lines)
     if not (is_story or args.local) and lines.form == "table" and session.out.isatty():
-        copies = _copies(session.call_batch, chosen, 1)
-        if copies and not isinstance(copies, Trouble):
-            hint = "`log --shared` lists the events of all nodes"
-            session.note("shared", "other nodes have recorded events that this journal lacks", hint)
+        with suppress(Error):
+            if _copies(session.call_batch, chosen, 1):
+                text = "other nodes have recorded events that this journal lacks"
+                session.note("shared", text, "`log --shared` lists the events of all nodes")
     return EXIT_DONE
 
 
 def _own_pages(
     session: Session, journal: JournalPages, last: int, coverage: _Coverage
-) -> Iterator[list[Document] | Trouble]:
+) -> Iterator[list[Document]]:
     """The events up to sequence number ``last``."""
     limit: int | None = session.args.limit
     for page in journal.pages(0, last) if limit is None else journal.newest(limit, last):
-        if isinstance(page, Trouble):
-            yield page
-            return
         if page.missed and page.after:  # A gap before the first page is normal expiry.
             session.note("missed", *gap_message(page))
         coverage.take_own(page)
@@ -147,29 +140,26 @@ def _shared_pages(session: Session, chosen: Selection, coverage: _Coverage) -> _
     return [newest_past(coverage.ask_shared, chosen, limit, **only)]
 
 
-def _copies(ask: Ask, chosen: Selection, limit: int | None) -> list[Document] | Trouble:
+def _copies(ask: Ask, chosen: Selection, limit: int | None) -> list[Document]:
     """The events that this node has only as copies from the journals of other nodes. Empty for an
     ephemeral node."""
-    found = newest_past(ask, chosen, limit, only_copies=True)
-    if isinstance(found, Trouble) and found.code == ErrorCode.STORAGE_FAILED:
+    try:
+        return newest_past(ask, chosen, limit, only_copies=True)
+    except Error as error:
+        if error.code != ErrorCode.STORAGE_FAILED:
+            raise
         return []
-    return found
 
 
 def _with_copies(
     session: Session, chosen: Selection, pages: _Pages, coverage: _Coverage, *, is_table: bool
-) -> list[Document] | Trouble:
+) -> list[Document]:
     """Merge this node's journal with the events that only other nodes have recorded (``seq`` 0).
     A table is ordered by time. Programs rely on a ``seq`` that never falls, so they get the events
     of other nodes first."""
-    own: list[Document] = []
-    for page in pages:
-        if isinstance(page, Trouble):
-            return page
-        own += page
+    own = [event for page in pages for event in page]
     limit: int | None = session.args.limit
-    if isinstance(copies := _copies(coverage.ask_shared, chosen, limit), Trouble):
-        return copies
+    copies = _copies(coverage.ask_shared, chosen, limit)
     requests = {(it["type"], it["request"]) for it in own if "request" in it}
     copies = [
         it | {"kind": "Event", "seq": 0}
@@ -186,8 +176,6 @@ def _write(session: Session, lines: EventLines, pages: _Pages, coverage: _Covera
     """Write the events, and return the exit status. Raises BrokenPipeError without a reader."""
     has_header = False
     for events in pages:
-        if isinstance(events, Trouble):
-            return session.fail(events)
         if not has_header and (events or lines.form != "table"):
             has_header = True
             lines.widen_for(events)

@@ -5,7 +5,6 @@ import sys
 
 from parkingd.cli.commands.generic import given_arguments
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
-from parkingd.client.control.client import Trouble
 from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.errors import UsageError
 from parkingd.formats.lists.source_file import read_text
@@ -23,7 +22,7 @@ def notify(session: Session) -> int:
         url = _read_url() if given.url in (None, "-") else given.url
         args |= {"url": url} | given_arguments(session)
     answer = session.call(f"notify_{given.action}", args)
-    if isinstance(answer, Trouble) or session.output != "table":
+    if session.output != "table":
         return session.emit(answer)
     advice = ": `parkingd-ctl notify test` tries it" if given.action == "add" else ""
     session.write([session.with_target(answer["what"] + advice)])
@@ -46,14 +45,12 @@ def _read_url() -> str:
 
 def _test(session: Session) -> int:
     """Run `notify test`. Returns `EXIT_NO` if there is no recipient, or a delivery has failed."""
-    if isinstance(listed := session.call("recipients", {}), Trouble):
-        return session.fail(listed)
+    listed = session.call("recipients", {})
     given = session.args.recipient
     names = [given] if given else [it["name"] for it in listed["items"]]
     rows = []
     for name in names:
-        if isinstance(answer := session.call_batch("notify_test", {"name": name}), Trouble):
-            return session.fail(answer)
+        answer = session.call_batch("notify_test", {"name": name})
         rows += answer["items"]
     session.emit(listed | {"items": rows})
     return EXIT_DONE if {it["state"] for it in rows} == {"ok"} else EXIT_NO

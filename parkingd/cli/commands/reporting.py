@@ -5,7 +5,6 @@ from datetime import datetime
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.report_table import GROUP_COLUMNS
 from parkingd.cli.text.times import local_time, parse_time
-from parkingd.client.control.client import Trouble
 from parkingd.client.operations.traffic_report import report
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import rfc3339
@@ -31,8 +30,6 @@ def run_report(session: Session) -> int:
         found = report(session.call, args.by, since_ms, until_ms, each_gate=args.each_gate)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED
-    if isinstance(found, Trouble):
-        return session.fail(found)
     if since_ms is not None and rfc3339(since_ms) < (found["known_since"] or ""):
         _note_beginning(session, found["known_since"])
     if args.format != "csv":
@@ -48,8 +45,6 @@ def _report_groups(session: Session, since_ms: int | None, until_ms: int | None)
         raise UsageError("--each-gate does not apply to --by group", "omit one of them")
     period = {"since_ms": since_ms, "until_ms": until_ms}
     found = session.call("group_report", {key: it for key, it in period.items() if it is not None})
-    if isinstance(found, Trouble):
-        return session.fail(found)
     if known := found["known_since"]:
         _note_beginning(session, known)
     if upgraded := found["groups_since"]:

@@ -8,7 +8,8 @@ from typing import Any, Final, NamedTuple
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document, report
 from parkingd.cli.text.error_text import message
-from parkingd.client.control.client import CODE_USAGE, Trouble
+from parkingd.client.control.client import CODE_USAGE
+from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import SAID
 from parkingd.formats.lists.questions import Questions
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
@@ -118,13 +119,13 @@ def summarise(
     session: Session,
     tally: Tally,
     body: dict[str, Any],
-    trouble: Trouble | None,
+    stopped_by: Error | None,
     phrases: Phrases,
     *,
     questions: Questions,
     is_empty: bool = False,
 ) -> int:
-    """Print the summary and return the exit status. ``trouble``: the error that stopped it.
+    """Print the summary and return the exit status. ``stopped_by``: the error that stopped it.
     ``questions``: those about the rows that are not understood. ``is_empty``: the file is a valid
     list without rows, such as the export of an empty lot."""
     given = session.args
@@ -139,21 +140,21 @@ def summarise(
         _show_rows(session, tally)
         if questions.lines:
             reason = "some rows are not understood, and were left out"
-            advice = Trouble(CODE_USAGE, reason, "\n".join(questions.text()))
+            advice = Error(CODE_USAGE, reason, "\n".join(questions.text()))
             report(session.err, False, advice, is_whole=True)
     if given.dry_run:
         found = f"{tally.readable} {phrases.row}" + ("" if tally.readable == 1 else "s")
         session.note("dry_run", f"{found} can be read; {phrases.nothing_done}")
-    if trouble is not None:
+    if stopped_by is not None:
         hint = f"import the same file again: {phrases.again}"
-        if trouble.code not in SAID:  # For these codes the daemon's hint is about one request.
-            hint = f"{trouble.hint}; {hint}".lstrip("; ")
-        return session.fail(trouble._replace(hint=hint))
+        if stopped_by.code not in SAID:  # For these codes the daemon's hint is about one request.
+            hint = f"{stopped_by.hint}; {hint}".lstrip("; ")
+        return session.fail(stopped_by.reworded(hint=hint))
     if not tally.accepted + tally.skipped + tally.readable + tally.failed_count:
         reason = f"nothing was read: {given.file} contains no {phrases.row}"
         if is_empty:
             session.note(CODE_NOTHING_READ, reason)
             return EXIT_DONE
-        session.fail(Trouble(CODE_NOTHING_READ, reason))
+        session.fail(Error(CODE_NOTHING_READ, reason))
         return EXIT_NO
     return EXIT_NO if tally.failed_count else EXIT_DONE

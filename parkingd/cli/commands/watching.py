@@ -10,7 +10,6 @@ from collections.abc import Callable, Sequence
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, EXIT_NO, Session
-from parkingd.client.control.client import Trouble
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
 from parkingd.formats.documents.document_values import Document
 from parkingd.system.exit_signals import exit_on_termination
@@ -23,14 +22,10 @@ def run_watch(session: Session) -> int:
     hook = None
     if args.program is not None:
         hook = Hook(args.program, args.kill_after, os.environ, session.note)
-    client = session.connect()
-    if isinstance(client, Trouble):
-        return session.fail(client)
+    session.connect()
     journal = JournalPages(session, chosen, args.reconnect)
     try:
         after = journal.end() if args.first is None else max(0, args.first - 1)
-        if isinstance(after, Trouble):
-            return session.fail(after)
         if hook is not None:
             return _run_hook(session, journal, after, hook)
         lines = EventLines("jsonl" if session.wants_json else session.output, session.wants_colour)
@@ -93,8 +88,6 @@ def _follow(
     on standard error.
     """
     for page in journal.follow(after):
-        if isinstance(page, Trouble):
-            return session.fail(page)
         if page.missed and emit_gaps:
             consume([missed_event(page)])
         elif page.missed:

@@ -26,6 +26,7 @@ from types import TracebackType
 from typing import Final
 
 from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.system.exit_signals import exit_on_termination, exit_signals_deferred
 
 START_S_MAX: Final = 90.0
@@ -192,9 +193,8 @@ class LocalCluster:
         while time.monotonic() < until_s:
             if self.processes[name].poll() is not None:
                 raise Unexpected(f"{name} did not start{self.tail(name)}")
-            client = ControlClient.connect(self.socket(name), POLL_S)
-            if isinstance(client, ControlClient):
-                client.close()
+            with suppress(Error):
+                ControlClient.connect(self.socket(name), POLL_S).close()
                 return
             time.sleep(POLL_S)
         raise Unexpected(f"{name} has no control socket after {START_S_MAX:g} s{self.tail(name)}")

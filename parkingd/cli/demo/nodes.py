@@ -6,7 +6,8 @@ from typing import Any, Final, NamedTuple
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 NAMES: Final = ("larry", "gary", "harry")
@@ -53,9 +54,10 @@ class Nodes:
         """Start these daemons, and wait only until their control sockets respond."""
         self._cluster.start(names)
         for name in names:
-            client = ControlClient.connect(self._cluster.socket(name), REQUEST_S_MAX)
-            if isinstance(client, Trouble):
-                raise Unexpected(f"{name}: {client.reason}")
+            try:
+                client = ControlClient.connect(self._cluster.socket(name), REQUEST_S_MAX)
+            except Error as error:
+                raise Unexpected(f"{name}: {error.reason}") from None
             self._clients[name] = client
 
     def kill(self, name: str) -> None:
@@ -77,15 +79,18 @@ class Nodes:
         self, name: str, verb: str, args: dict[str, Any], timeout_s: float = REQUEST_S_MAX
     ) -> dict[str, Any]:
         """Send one request to one node. Raises Unexpected if it fails."""
-        answer = self._clients[name].call(verb, args, timeout_s)
-        if isinstance(answer, Trouble):
-            raise Unexpected(f"{name}: {verb}: {answer.code}: {answer.reason}")
-        return answer
+        try:
+            return self._clients[name].call(verb, args, timeout_s)
+        except Error as error:
+            raise Unexpected(f"{name}: {verb}: {error.code}: {error.reason}") from None
 
     def are_all_alive(self) -> bool:
         """Whether the first running daemon responds, and sees all three as alive."""
-        status = self._clients[self.running[0]].call("status", {})
-        return not isinstance(status, Trouble) and status["members"]["alive"] == len(NAMES)
+        try:
+            status = self._clients[self.running[0]].call("status", {})
+        except Error:
+            return False
+        return bool(status["members"]["alive"] == len(NAMES))
 
     def import_past(self, movements: Sequence[PastMovement], now_ms: int) -> None:
         """Import the movements before the start. Raises Unexpected if one is refused."""

@@ -11,7 +11,6 @@ import sys
 import time
 from argparse import Namespace
 from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, TextIO
 
@@ -29,10 +28,10 @@ from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
     ControlClient,
-    Trouble,
     timed_out,
 )
 from parkingd.client.control.target import Target, find_socket, names_one_daemon
+from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import (
     LONGER_TIMEOUTS_S,
     SAID,
@@ -144,7 +143,7 @@ class Session:
         self.output = _output(args, environ, self.out.isatty())
         self._until_s: float | None = None
         """When the timeout ends, by `time.monotonic`; None: it starts with the next request."""
-        self._unreachable: Trouble | None = None
+        self._unreachable: Error | None = None
         self.socket: Path | None = None
         """The control socket of the connected daemon."""
         self.choice: Choice | None = None
@@ -156,35 +155,31 @@ class Session:
         self.may_have = may_have(command)
         """The message that a change without a response may still have taken effect."""
 
-    def connect(self) -> ControlClient | Trouble:
-        """The connection to the daemon, opened on first use."""
+    def connect(self) -> ControlClient:
+        """The connection to the daemon, opened on first use. Raises Error, as every call does."""
         if self._unreachable:
-            return self._unreachable
+            raise self._unreachable
         if self._client is None:
-            socket = self.socket or self._find_socket()
-            if isinstance(socket, Trouble):
-                return socket
-            self.socket = socket
-            client = ControlClient.connect(socket, self.timeout_s)
-            if isinstance(client, Trouble):
-                return client
-            self._client = client
+            self.socket = self.socket or self._find_socket()
+            self._client = ControlClient.connect(self.socket, self.timeout_s)
         return self._client
 
     def greet(self) -> None:
         """Send a first request, whose reply names the time zone. If it fails, the next request
         reports the failure. So errors in the arguments are still reported first, and a command
         that needs no daemon still runs."""
-        with suppress(UsageError):  # `connect` raises it again.
-            if isinstance(answer := self.call("version", {}), Trouble) and answer.node is None:
-                self._unreachable = answer
+        try:
+            self.call("version", {})
+        except UsageError:
+            pass  # `connect` raises it again.
+        except Error as error:
+            if error.node is None:
+                self._unreachable = error
         self._until_s = None  # Reading a file does not count against the timeout.
 
-    def _find_socket(self) -> Path | Trouble:
+    def _find_socket(self) -> Path:
         may_choose = not needs_name(self.command, self.args)
         found = find_socket(self._target(), self._environ, self.timeout_s, may_choose=may_choose)
-        if isinstance(found, Trouble):
-            return found
         if choice := found.choice:
             self.choice = choice
             self.args.name = choice.daemon.name  # For `with_target`.
@@ -211,15 +206,14 @@ class Session:
         verb: str,
         args: dict[str, Any],
         take_items: Callable[[list[Document]], None] | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Send a request to the daemon and return its response. All requests of a command share
         one timeout. ``take_items``: see `ControlClient.call`."""
         if self._until_s is None:
             self._until_s = time.monotonic() + self.timeout_s
-        if isinstance(client := self.connect(), Trouble):
-            return client
+        client = self.connect()
         if (left_s := self._until_s - time.monotonic()) <= 0:
-            return timed_out(client.node)
+            raise timed_out(client.node)
         return client.call(verb, args, left_s, take_items=take_items)
 
     def call_batch(
@@ -227,12 +221,12 @@ class Session:
         verb: str,
         args: dict[str, Any],
         take_items: Callable[[list[Document]], None] | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Like `call`, with a timeout of its own: for work whose size has no limit."""
         self._until_s = None
         return self.call(verb, args, take_items)
 
-    def change(self, verb: str, args: dict[str, Any]) -> Document | Trouble:
+    def change(self, verb: str, args: dict[str, Any]) -> Document:
         """Send a change with the id from `new_request_id` and return the response."""
         return self.call(verb, args | {"request": self.new_request_id()})
 
@@ -266,10 +260,8 @@ class Session:
         plate: str = self.args.plate
         return f"{plate}{REGION_MARK}{self.args.region}" if self.args.region else plate
 
-    def emit(self, answer: Document | Trouble) -> int:
-        """Print the response or the error, and return the exit status."""
-        if isinstance(answer, Trouble):
-            return self.fail(answer)
+    def emit(self, answer: Document) -> int:
+        """Print the response, and return the exit status of a success."""
         self.show(answer)
         return EXIT_DONE
 
@@ -385,27 +377,25 @@ class Session:
         if hint and self.output in ("table", "tsv"):
             print(f"  {printable(self.with_target(hint))}", file=self.err)
 
-    def fail(self, trouble: Trouble) -> int:
+    def fail(self, error: Error) -> int:
         """Print the error with a hint, and return the exit status."""
-        reason, hint = trouble.reason, trouble.hint
-        if trouble.code in UNCERTAIN and self.request_id is not None:
-            if trouble.code not in SAID:
+        reason, hint = error.reason, error.hint
+        if error.code in UNCERTAIN and self.request_id is not None:
+            if error.code not in SAID:
                 reason += f"; {self.may_have}"
             hint = self._retry_hint()
-        if trouble.code == "usage":
+        if error.code == "usage":
             reason = _VERB.sub("", reason)
-            if trouble.node and reason.startswith(("unknown verb ", "unknown argument ")):
-                reason = f"this command needs a newer version on {trouble.node}: {reason}"
+            if error.node and reason.startswith(("unknown verb ", "unknown argument ")):
+                reason = f"this command needs a newer version on {error.node}: {reason}"
                 hint = "upgrade that node"
             hint = hint or f"see {PROGRAM} {self.command} --help"
-        if not hint and trouble.code in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
-            hint = for_service(_DEFAULT_HINTS[trouble.code], RESTART)
-        hint = hint or _DEFAULT_HINTS.get(trouble.code, "")
-        shown = trouble._replace(reason=reason, hint=hint)
-        if not self.wants_json:
-            shown = shown._replace(hint=self.with_target(shown.hint))
-        report(self.err, self.wants_json, shown)
-        return exit_status(trouble.code)
+        if not hint and error.code in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
+            hint = for_service(_DEFAULT_HINTS[error.code], RESTART)
+        hint = hint or _DEFAULT_HINTS.get(error.code, "")
+        hint = hint if self.wants_json else self.with_target(hint)
+        report(self.err, self.wants_json, error.reworded(reason=reason, hint=hint))
+        return exit_status(error.code)
 
     def _retry_hint(self) -> str:
         assert self.request_id is not None
@@ -425,18 +415,18 @@ def exit_status(code: str) -> int:
     return _EXIT_OF_CODE.get(code, EXIT_REFUSED)
 
 
-def report(err: TextIO, as_object: bool, trouble: Trouble, *, is_whole: bool = False) -> None:
+def report(err: TextIO, as_object: bool, error: Error, *, is_whole: bool = False) -> None:
     """Write an error to standard error, as text or as one JSON object. For ``is_whole``, see
     `message`."""
-    trouble = trouble._replace(reason=masked(trouble.reason), hint=masked(trouble.hint))
+    error = error.reworded(reason=masked(error.reason), hint=masked(error.hint))
     if as_object:
-        lines = trouble.reason.splitlines()
+        lines = error.reason.splitlines()
         reason = "\n".join(lines if is_whole else map(shortened, lines))
-        body = {"code": trouble.code, "reason": reason, "hint": trouble.hint}
-        print(as_json(local_document("Error", body, trouble.node)), file=err)
+        body = {"code": error.code, "reason": reason, "hint": error.hint}
+        print(as_json(local_document("Error", body, error.node)), file=err)
         return
-    print(f"{PROGRAM}: {message(trouble.reason, is_whole=is_whole)}", file=err)
-    for line in message(trouble.hint, is_whole=is_whole).splitlines():
+    print(f"{PROGRAM}: {message(error.reason, is_whole=is_whole)}", file=err)
+    for line in message(error.hint, is_whole=is_whole).splitlines():
         print(f"  {line}", file=err)
 
 

@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Final
 
@@ -11,7 +11,8 @@ from parkingd.cli.top.reading import read
 from parkingd.cli.top.sides import Side
 from parkingd.client.answers import ReplicaList, Status
 from parkingd.client.control.choice import status_of
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.system.rundir import Daemon, find_daemons
 
 STATUS_WAIT_S: Final = 1.0
@@ -84,12 +85,13 @@ class LocalNodes:
         status = _status(daemon, SIDE_WAIT_S)
         if status is None or not self._is_same_car_park(daemon, status):
             return None
-        client = ControlClient.connect(daemon.socket, SIDE_WAIT_S)
-        if isinstance(client, Trouble):
+        try:
+            client = ControlClient.connect(daemon.socket, SIDE_WAIT_S)
+        except Error:
             return None
-        with closing(client):
-            answer = client.call("replicas", {})
-        return Side(status, None if isinstance(answer, Trouble) else read(ReplicaList, answer))
+        with closing(client), suppress(Error):
+            return Side(status, read(ReplicaList, client.call("replicas", {})))
+        return Side(status, None)
 
 
 def _status(daemon: Daemon, timeout_s: float) -> Status | None:

@@ -10,7 +10,8 @@ from collections.abc import Callable
 from contextlib import closing
 from typing import Any, Final, NamedTuple
 
-from parkingd.client.control.client import CODE_TIMED_OUT, ControlClient, Trouble
+from parkingd.client.control.client import CODE_TIMED_OUT, ControlClient
+from parkingd.client.errors import Error
 from parkingd.formats.documents.document_values import Document
 from parkingd.system.rundir import Daemon, lock_holder
 
@@ -37,28 +38,28 @@ class Choice(NamedTuple):
 
     def await_equal(
         self,
-        ask: Callable[[str, dict[str, Any]], Document | Trouble],
+        ask: Callable[[str, dict[str, Any]], Document],
         args: dict[str, Any],
-        answer: Document | Trouble,
-    ) -> Document | Trouble:
+        answer: Document,
+    ) -> Document:
         """Extend a `wait` for ``synced`` until all running local nodes have equal checksums.
 
         A node cannot tell a stopped member from one that is cut off, and so calls itself synced in
         a partition. ``answer`` is its response to ``args``. All calls of ``ask`` must share the
         timeout of that request.
         """
-        while not isinstance(answer, Trouble) and answer["met"]:
+        while answer["met"]:
             if not any(it["condition"] == "synced" for it in answer["conditions"]):
                 break
-            digest = ask("digest", {})
-            if isinstance(digest, Trouble):
-                return _not_synced(answer) if digest.code == CODE_TIMED_OUT else digest
-            if self._are_equal(digest):
-                break
-            time.sleep(COMPARE_PAUSE_S)
-            previous, answer = answer, ask("wait", args)
-            if isinstance(answer, Trouble) and answer.code == CODE_TIMED_OUT:
-                return _not_synced(previous)
+            try:
+                if self._are_equal(ask("digest", {})):
+                    break
+                time.sleep(COMPARE_PAUSE_S)
+                answer = ask("wait", args)
+            except Error as error:
+                if error.code != CODE_TIMED_OUT:
+                    raise
+                return _not_synced(answer)
         return answer
 
     def _are_equal(self, digest: Document) -> bool:
@@ -91,9 +92,8 @@ def choose(daemons: list[Daemon], timeout_s: float) -> Choice | None:
 
 def status_of(daemon: Daemon, timeout_s: float) -> Document | None:
     """The status of this daemon; None if it does not report one in time."""
-    client = ControlClient.connect(daemon.socket, timeout_s)
-    if isinstance(client, Trouble):
+    try:
+        with closing(ControlClient.connect(daemon.socket, timeout_s)) as client:
+            return client.call("status", {})
+    except Error:
         return None
-    with closing(client):
-        status = client.call("status", {})
-    return None if isinstance(status, Trouble) else status

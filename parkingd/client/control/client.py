@@ -5,8 +5,8 @@ missing nor a dying daemon costs the full timeout. A restart between two checks 
 connection; the new process does not know the old one's requests. Requests can be pipelined: call
 `send` several times, then `receive` until every reply has its last page.
 
-Errors are returned as `Trouble` values with the same codes as the daemon's own failures, so a
-caller handles an error reply and a missing reply alike.
+Every failure raises `Error`, with the same codes as the daemon's own failures, so a caller handles
+an error reply and a missing reply alike.
 
 Invariants: no asyncio, no dataclasses and no libzmq (a one-shot command has 80 ms, and needs most
 of them to load Python and modules); `call` returns within its timeout, and what it has not sent by
@@ -20,9 +20,10 @@ import time
 from collections.abc import Callable, Container
 from pathlib import Path
 from stat import S_ISSOCK
-from typing import Any, ClassVar, Final, NamedTuple
+from typing import Any, ClassVar, Final
 
 from parkingd.client.control.connection import Connection
+from parkingd.client.errors import Error
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control.control_wire import (
@@ -68,16 +69,6 @@ CODE_USAGE: Final = "usage"
 CODE_PROTOCOL_VERSION: Final = "protocol_version"
 
 
-class Trouble(NamedTuple):
-    """An error: either the daemon's error reply, or the reason why no reply arrived."""
-
-    code: str
-    reason: str
-    hint: str = ""
-    node: str | None = None
-    """The node that reported the error; None if no daemon replied."""
-
-
 class ControlClient:
     """A connection to one daemon. Create it with `connect`."""
 
@@ -98,13 +89,13 @@ class ControlClient:
         self._connection = Connection(path)
 
     @classmethod
-    def connect(cls, path: Path, timeout_s: float) -> ControlClient | Trouble:
-        """A client for the daemon at this socket path, or the reason why none is reachable."""
+    def connect(cls, path: Path, timeout_s: float) -> ControlClient:
+        """A client for the daemon at this socket path. Raises Error if none is reachable."""
         name = path.name.removesuffix(SOCKET_SUFFIX)
         if len(os.fsencode(path)) > PATH_BYTES_MAX:
             raise UsageError(f"{path} is too long for a socket path")
-        trouble = _find(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
-        return trouble if trouble is not None else cls(path, name, timeout_s)
+        _require_daemon(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
+        return cls(path, name, timeout_s)
 
     def close(self) -> None:
         """Close the connection and discard unsent requests."""
@@ -138,15 +129,15 @@ class ControlClient:
         self._connection.send(frame, timeout_s, self.is_wanted)
         return id_
 
-    def receive(self, until_s: float) -> Reply | Trouble:
+    def receive(self, until_s: float) -> Reply:
         """The next page of any reply. ``until_s`` is a `time.monotonic` deadline.
 
         After `CODE_DAEMON_STOPPED` the client must reconnect, even if the daemon has restarted.
         """
-        return _error_as_trouble(self._next_reply(until_s))
+        return successful(self._next_reply(until_s))
 
-    def _next_reply(self, until_s: float) -> Reply | Trouble:
-        """The next page, which may be an error reply; Trouble if none arrives."""
+    def _next_reply(self, until_s: float) -> Reply:
+        """The next page, which may be an error reply. Raises Error if none arrives."""
         connection = self._connection
         frame = connection.take()
         while frame is None:
@@ -155,17 +146,17 @@ class ControlClient:
             if (frame := connection.take()) is not None:
                 break
             if self._is_daemon_gone():
-                return daemon_stopped(self.node)
+                raise daemon_stopped(self.node)
             if left_s <= 0 or not self.is_wanted():
-                return timed_out(self.node)
+                raise timed_out(self.node)
         try:
             reply = decode_reply(frame)
         except WireError:
-            return Trouble(
+            raise Error(
                 CODE_PROTOCOL_VERSION,
                 f"{self.node} sent an answer that this version cannot read",
                 "use the parkingd-ctl of the daemon's version",
-            )
+            ) from None
         self.node = reply.node
         if ControlClient.on_zone:
             ControlClient.on_zone(reply.zone)
@@ -178,17 +169,26 @@ class ControlClient:
             return self._connection.has_ended
         return self._has_lock and lock_holder(self.path) is None
 
-    def page(self, id_: int, until_s: float) -> Reply | Trouble:
+    def page(self, id_: int, until_s: float) -> Reply:
         """The next page of the reply to this request."""
         return self.page_of((id_,), until_s)
 
-    def page_of(self, ids: Container[int], until_s: float) -> Reply | Trouble:
+    def page_if_any(self, id_: int, until_s: float) -> Reply | None:
+        """Like `page`, but None if nothing has arrived by ``until_s``: for a wait in slices."""
+        try:
+            return self.page(id_, until_s)
+        except Error as error:
+            if error.code != CODE_TIMED_OUT or error.node is not None:
+                raise
+            return None
+
+    def page_of(self, ids: Container[int], until_s: float) -> Reply:
         """The next page of the reply to any of these requests. Replies to other requests, errors
         included, are discarded: their callers have given up."""
         while True:
             reply = self._next_reply(until_s)
-            if isinstance(reply, Trouble) or reply.id in ids:
-                return _error_as_trouble(reply)
+            if reply.id in ids:
+                return successful(reply)
 
     def call(
         self,
@@ -197,7 +197,7 @@ class ControlClient:
         timeout_s: float | None = None,
         first_ms: int | None = None,
         take_items: Callable[[list[Document]], None] | None = None,
-    ) -> Document | Trouble:
+    ) -> Document:
         """Send a request and return the complete reply. The rows of each page are converted to
         items while the daemon produces the next page. ``first_ms``: see `send`. ``take_items``
         receives the items of each page, which the reply then lacks.
@@ -213,8 +213,6 @@ class ControlClient:
             items: list[Document] = []
             while True:
                 page = self.page(id_, until_s)
-                if isinstance(page, Trouble):
-                    return page
                 if take_items is None:
                     items += items_of(page)
                 else:
@@ -222,7 +220,7 @@ class ControlClient:
                 if page.last:
                     return document_of(page, items)
                 if time.monotonic() >= until_s or not self.is_wanted():
-                    return timed_out(self.node)
+                    raise timed_out(self.node)
         finally:
             if self._connection.has_unsent:
                 self._connection.withdraw(self._last_frame)
@@ -252,14 +250,14 @@ def daemon_s(timeout_s: float) -> float:
     return timeout_s - min(GRACE_S, timeout_s / 4)
 
 
-def daemon_stopped(node: str) -> Trouble:
+def daemon_stopped(node: str) -> Error:
     """The error for a request whose daemon has ended."""
-    return Trouble(CODE_DAEMON_STOPPED, f"{node} stopped during the request")
+    return Error(CODE_DAEMON_STOPPED, f"{node} stopped during the request")
 
 
-def timed_out(node: str) -> Trouble:
+def timed_out(node: str) -> Error:
     """The error for a request to this node that got no complete reply in time."""
-    return Trouble(CODE_TIMED_OUT, f"{node} did not answer in time")
+    return Error(CODE_TIMED_OUT, f"{node} did not answer in time")
 
 
 def items_of(page: Reply) -> list[Document]:
@@ -277,23 +275,25 @@ def document_of(page: Reply, items: list[Document]) -> Document:
     return envelope(page.kind, page.node, page.at_ms, body)
 
 
-def _error_as_trouble(reply: Reply | Trouble) -> Reply | Trouble:
-    """Convert an error reply to Trouble; return anything else unchanged."""
-    return trouble_of(reply) if isinstance(reply, Reply) and reply.kind == "Error" else reply
+def successful(reply: Reply) -> Reply:
+    """The reply itself. Raises Error if it is an error reply."""
+    if reply.kind == "Error":
+        raise error_in(reply)
+    return reply
 
 
-def trouble_of(reply: Reply) -> Trouble:
-    """The daemon's error reply as Trouble."""
+def error_in(reply: Reply) -> Error:
+    """The error that the daemon reports in this reply."""
     code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
     if remark := reply.body.get("remark"):
         reason = Coded(reason, remark["code"], **remark["values"])
-    return Trouble(code, reason, hint, reply.node)
+    return Error(code, reason, hint, reply.node)
 
 
-def _find(path: Path, name: str, until_s: float) -> Trouble | None:
-    """Check that a daemon is running at this path, and that this user may use its socket. Returns
-    the error, or None."""
-    not_permitted = Trouble(
+def _require_daemon(path: Path, name: str, until_s: float) -> None:
+    """Check that a daemon is running at this path, and that this user may use its socket. Raises
+    Error otherwise."""
+    not_permitted = Error(
         CODE_NOT_PERMITTED,
         f"the control socket {path} belongs to another user",
         "run this as the daemon's user",
@@ -304,18 +304,18 @@ def _find(path: Path, name: str, until_s: float) -> Trouble | None:
             bound = _socket_file(path)
             if bound and not os.access(path, os.R_OK | os.W_OK):
                 if _socket_file(path) == bound:
-                    return not_permitted
+                    raise not_permitted
                 bound = None  # The file has just been removed, as it is when a daemon stops.
         except PermissionError:
-            return not_permitted
+            raise not_permitted from None
         if is_running and bound:
-            return None
+            return
         if not is_running:
             if bound and not lock_path(path).exists() and _listens(path):
-                return None
-            return Trouble(CODE_NO_DAEMON, f"no daemon named {name} is running here")
+                return
+            raise Error(CODE_NO_DAEMON, f"no daemon named {name} is running here")
         if time.monotonic() >= until_s:
-            return Trouble(CODE_NO_DAEMON, f"{name} is starting and has no control socket yet")
+            raise Error(CODE_NO_DAEMON, f"{name} is starting and has no control socket yet")
         time.sleep(START_POLL_S)
 
 

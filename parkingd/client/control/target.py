@@ -12,11 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from parkingd.client.control.choice import Choice, choose
-from parkingd.client.control.client import (
-    CODE_NO_DAEMON,
-    CODE_NOT_PERMITTED,
-    Trouble,
-)
+from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
+from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.system.rundir import (
     SYSTEM_DIR,
@@ -50,9 +47,9 @@ class Found(NamedTuple):
 
 def find_socket(
     given: Target, environ: Mapping[str, str], timeout_s: float, *, may_choose: bool = True
-) -> Found | Trouble:
-    """The control socket of the daemon, or why there is none. Choosing among several takes at
-    most half of ``timeout_s``. Raises UsageError and ConfigError."""
+) -> Found:
+    """The control socket of the daemon. Choosing among several takes at
+    most half of ``timeout_s``. Raises Error if there is none, UsageError and ConfigError."""
     if given.control:
         return Found(_control_path(given.control))
     if not given.name and environ.get("PARKINGD_CONTROL"):
@@ -78,12 +75,12 @@ def find_socket(
         hidden = hidden_directory(directories)
     who = f"no daemon named {name}" if name else "no daemon"
     if hidden is not None:
-        return Trouble(
+        raise Error(
             CODE_NOT_PERMITTED,
             f"{who} of this user runs here, and {hidden} is not readable",
             "run this with sudo" if hidden == SYSTEM_DIR else "run this as the daemon's user",
         )
-    return _no_daemon(who, name, cluster, running, directories)
+    raise _no_daemon(who, name, cluster, running, directories)
 
 
 def names_one_daemon(given: Target, environ: Mapping[str, str]) -> bool:
@@ -120,7 +117,7 @@ def _no_daemon(
     cluster: str | None,
     running: list[Daemon],
     directories: list[Path],
-) -> Trouble:
+) -> Error:
     who += f" of cluster {cluster}" if cluster else ""
     looked = f"(looked in {', '.join(map(str, directories))})"
     elsewhere = f"if {name} runs on another machine, run this command there"
@@ -138,7 +135,7 @@ def _no_daemon(
         hint = f"{elsewhere}; if it belongs to this one, start its daemon or service {looked}"
     else:
         hint = f"start one: parkingd{f' --cluster {cluster}' if cluster else ''} {looked}"
-    return Trouble(CODE_NO_DAEMON, f"{who} is running here", hint)
+    return Error(CODE_NO_DAEMON, f"{who} is running here", hint)
 
 
 def _of_another_user(name: str | None, cluster: str | None, searched: list[Path]) -> Daemon | None:

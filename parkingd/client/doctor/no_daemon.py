@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.carpark.api.document_shapes import Finding
-from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Trouble
+from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.doctor import findings
 from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN
+from parkingd.client.errors import Error
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.storage.disk.data_dir import CRASH_FILE, state_home, stored_name
 from parkingd.storage.disk.files import SPARE_BYTES
@@ -22,17 +23,17 @@ SERVICE_DATA_DIR: Final = Path("/var/lib/parkingd")
 SYSTEMCTL_S: Final = 3.0
 
 
-def diagnose(trouble: Trouble, socket: Path | None, environ: Mapping[str, str]) -> list[Finding]:
+def diagnose(error: Error, socket: Path | None, environ: Mapping[str, str]) -> list[Finding]:
     """The findings about this machine. ``socket``: the control socket, if one was found."""
-    if trouble.code == CODE_NOT_PERMITTED:
-        return [Finding("node", UNKNOWN, trouble.code, trouble.reason, "Run this with sudo.")]
+    if error.code == CODE_NOT_PERMITTED:
+        return [Finding("node", UNKNOWN, error.code, error.reason, "Run this with sudo.")]
     causes = [*_process(socket), *_service()]
-    may_start = trouble.code == CODE_NO_DAEMON and not causes
+    may_start = error.code == CODE_NO_DAEMON and not causes
     traces = [it for folder in _data_dirs(environ) for it in _data_dir(folder, may_start)]
     is_explained = causes or any(it.code.startswith("record_") for it in traces)
-    hint = trouble.hint or for_service("Restart the daemon.", RESTART)
+    hint = error.hint or for_service("Restart the daemon.", RESTART)
     remedy = "See the other findings." if is_explained else hint
-    return [Finding("node", CRITICAL, trouble.code, trouble.reason, remedy), *causes, *traces]
+    return [Finding("node", CRITICAL, error.code, error.reason, remedy), *causes, *traces]
 
 
 def _process(socket: Path | None) -> Iterator[Finding]:

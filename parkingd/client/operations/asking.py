@@ -11,7 +11,6 @@ A procedure that can return many items passes them to ``take_items`` page by pag
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from parkingd.client.control.client import Trouble
 from parkingd.formats.documents.document_values import Document
 
 type TakeItems = Callable[[list[Document]], None]
@@ -22,5 +21,5 @@ class Ask(Protocol):
 
     def __call__(
         self, verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None
-    ) -> Document | Trouble:
-        """The response. It lacks the items that ``take_items`` has received."""
+    ) -> Document:
+        """The response. It lacks the items that ``take_items`` has received. Raises Error."""

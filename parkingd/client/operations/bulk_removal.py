@@ -7,7 +7,7 @@ meanwhile is not removed. Request ids are derived from one id, so a retry is saf
 
 from hashlib import blake2b
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.formats.documents.document_values import Document, envelope, rfc3339
@@ -15,7 +15,7 @@ from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 
-def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> Document | Trouble:
+def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> Document:
     """Remove all cars, or those that entered before this time."""
     before = None if before_ms is None else rfc3339(before_ms)
     chosen: list[tuple[str, str, int]] = []
@@ -24,20 +24,20 @@ def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> 
         old = (stay for stay in stays if before is None or stay["since"] < before)
         chosen.extend((stay["plate"], *stay["dot"]) for stay in old)
 
-    if isinstance(found := ask("vehicles", {}, take), Trouble):
-        return found
+    found = ask("vehicles", {}, take)
     closed: list[list[str | int]] = []
     chosen.reverse()
     while chosen:
         plate, replica, seq = chosen.pop()
         id_ = blake2b(request + f"{replica}:{seq}".encode(), digest_size=REQUEST_ID_BYTES).digest()
         args = {"plate": plate, "dot": [int(replica, 16), seq], "request": id_}
-        answer = ask("remove", args | ({"reason": reason} if reason else {}))
-        if not isinstance(answer, Trouble):
+        try:
+            ask("remove", args | ({"reason": reason} if reason else {}))
             closed.append([replica, seq])
-        elif answer.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.
-            hint = f"{len(closed)} cars were removed; run the command again to remove the rest"
-            return answer._replace(hint=hint)
+        except Error as error:
+            if error.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.
+                hint = f"{len(closed)} cars were removed; run the command again to remove the rest"
+                raise error.reworded(hint=hint) from None
     what = "1 car was removed" if len(closed) == 1 else f"{len(closed)} cars were removed"
     body = {"closed": closed, "created": [], "warnings": [], "what": what}
     body |= {"settings": [], "entries": []}

@@ -1,19 +1,16 @@
 """The procedure that removes the expired entries from the list of known plates."""
 
-from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.formats.documents.document_values import Document
 
 
-def remove_expired(ask: Ask, group: str | None, until_ms: int | None) -> Document | Trouble:
+def remove_expired(ask: Ask, group: str | None, until_ms: int | None) -> Document:
     """Request batches until no expired entry is left. Returns one `Change` for all of them."""
     given = {"group": group, "until_ms": until_ms}
     args = {name: value for name, value in given.items() if value is not None}
     created: list[object] = []
     while True:
         answer = ask("list_remove_expired", args)
-        if isinstance(answer, Trouble):
-            return answer
         if not answer["created"]:
             return answer | {
                 "created": created,

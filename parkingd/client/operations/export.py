@@ -9,7 +9,6 @@ from contextlib import suppress
 from datetime import datetime, time, timedelta
 from typing import Final
 
-from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.formats.documents.document_values import Document
@@ -20,7 +19,7 @@ VEHICLE_COLUMNS: Final = ("plate", "gate", "time")
 EVENT_COLUMNS: Final = ("time", "type", "plate", "gate", "replica", "seq", "detail")
 
 
-def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document | Trouble:
+def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document:
     """Write the CSV text, a page at a time."""
     write(csv_header(is_log=is_log) + "\n")
 
@@ -29,18 +28,17 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document 
 
     if is_log:
         return ask("log", {}, take)
-    if isinstance(unlisted := unlisted_cars(ask), Trouble):
-        return unlisted
-    if not isinstance(answer := ask("vehicles", {}, take), Trouble) and unlisted:
+    unlisted = unlisted_cars(ask)
+    answer = ask("vehicles", {}, take)
+    if unlisted:
         take(unlisted)
     return answer
 
 
-def unlisted_cars(ask: Ask) -> list[Document] | Trouble:
+def unlisted_cars(ask: Ask) -> list[Document]:
     """A stay for each further car of the last count by hand. Each has the time of that count and a
     key that follows from it, so a second export and import add no car."""
-    if isinstance(lot := ask("lot", {}), Trouble):
-        return lot
+    lot = ask("lot", {})
     counted_at = lot["parts"]["counted_at"] or lot["at"]
     seeds = (f"{counted_at} {it}".encode() for it in range(lot["parts"]["without_plate"]))
     return [{"plate": unreadable_key(it), "gate": 1, "since": counted_at} for it in seeds]
@@ -48,7 +46,7 @@ def unlisted_cars(ask: Ask) -> list[Document] | Trouble:
 
 def export_list(
     ask: Ask, write: Callable[[str], None], group: str | None, spreadsheet: str | None = None
-) -> Document | Trouble:
+) -> Document:
     """Write the entries of the known plates, or of one group, as CSV that ``list import`` reads.
     ``spreadsheet``: the separator's name, for a file with local times and a byte order mark."""
     separator = ";" if spreadsheet == "semicolon" else ","

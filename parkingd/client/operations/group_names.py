@@ -2,15 +2,16 @@
 
 from collections.abc import Iterable
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.formats.documents.document_values import Document
 
 
 def groups_with_spaces(ask: Ask) -> set[str]:
     """The groups that have reserved spaces or a limit; none if the node does not answer."""
-    lot = ask("lot", {})
-    if isinstance(lot, Trouble):
+    try:
+        lot = ask("lot", {})
+    except Error:
         return set()
     return {it["group"] for it in (*lot.get("groups", ()), *lot.get("limits", ()))}
 

@@ -20,9 +20,10 @@ from parkingd.client.control.client import (
     CODE_NO_DAEMON,
     CODE_TIMED_OUT,
     ControlClient,
-    Trouble,
     daemon_s,
+    timed_out,
 )
+from parkingd.client.errors import Error
 from parkingd.formats.control.control_wire import Reply
 from parkingd.formats.documents.document_values import API, Document, rfc3339
 from parkingd.formats.documents.time_corrections import corrected_events
@@ -90,7 +91,7 @@ class Reader(Protocol):
 
     timeout_s: float
 
-    def connect(self) -> ControlClient | Trouble:
+    def connect(self) -> ControlClient:
         """The connection to the daemon, opened if necessary."""
 
     def close(self) -> None:
@@ -109,32 +110,27 @@ class Reader(Protocol):
 class JournalScan:
     """Reads the events that a journal already has."""
 
-    def __init__(self, ask: Callable[[int | None, int, int], Page | Trouble]) -> None:
+    def __init__(self, ask: Callable[[int | None, int, int], Page]) -> None:
         """``ask(after, limit, wait_s)`` fetches one page."""
         self._ask = ask
         self._gaps: Sequence[Sequence[int]] = ()
 
-    def end(self) -> int | Trouble:
+    def end(self) -> int:
         """The highest sequence number that the journal has assigned; 0 if none."""
         page = self._ask(None, 1, 0)
-        if isinstance(page, Trouble):
-            return page
         self._gaps = page.gaps
         return page.last
 
-    def pages(self, after: int, last: int) -> Iterator[Page | Trouble]:
-        """The pages with sequence numbers in (``after``, ``last``]. A Trouble ends the sequence."""
+    def pages(self, after: int, last: int) -> Iterator[Page]:
+        """The pages with sequence numbers in (``after``, ``last``]."""
         while True:
             page = self._ask(after, PAGE_EVENTS, 0)
-            if isinstance(page, Trouble):
-                yield page
-                return
             yield page._replace(events=[each for each in page.events if each["seq"] <= last])
             if page.next_after >= last or page.next_after <= after:
                 return
             after = page.next_after
 
-    def newest(self, count: int, last: int) -> Iterator[Page | Trouble]:
+    def newest(self, count: int, last: int) -> Iterator[Page]:
         """The newest ``count`` events up to ``last``, as one page.
 
         Holds at most ``count`` matches in memory, and searches the end of the journal first.
@@ -145,9 +141,6 @@ class JournalScan:
             after = self._before(last, window)
             known_since, journal = None, ""
             for page in self.pages(after, last):
-                if isinstance(page, Trouble):
-                    yield page
-                    return
                 found.extend(page.events)
                 known_since, journal = known_since or page.known_since, page.journal
             if len(found) == count or after == 0:
@@ -177,16 +170,16 @@ class JournalPages(JournalScan):
         self.corrects_times = False
         """Whether to correct the timestamps that came from a wrong clock."""
 
-    def follow(self, after: int) -> Iterator[Page | Trouble]:
-        """Yield pages of new events indefinitely. A Trouble ends the sequence."""
+    def follow(self, after: int) -> Iterator[Page]:
+        """Yield pages of new events indefinitely."""
         wait_s = 0  # The first request returns at once, to validate the cursor.
         outage = _Outage(self._session, self._reconnect_s)
         while True:
-            page = self._ask(after, PAGE_EVENTS, wait_s)
-            if isinstance(page, Trouble):
-                if outage.should_give_up(page, after):
-                    yield outage.final_error
-                    return
+            try:
+                page = self._ask(after, PAGE_EVENTS, wait_s)
+            except Error as error:
+                if outage.should_give_up(error, after):
+                    raise outage.final_error from None
                 outage.pause()
                 self._require_reader()
                 self._session.close()
@@ -195,34 +188,28 @@ class JournalPages(JournalScan):
             outage.end(after)
             if page.last < after:
                 reason = f"this journal ends with event {page.last}, and never had event {after}"
-                yield Trouble(ErrorCode.USAGE, reason, "resume on the node that gave that number")
-                return
+                raise Error(ErrorCode.USAGE, reason, "resume on the node that gave that number")
             if page.snapshot and after:
                 text = f"at event {page.snapshot} the node caught up by a snapshot, without events"
                 self._session.note("snapshot", text, "`log --shared` lists the cars of that time")
             yield page
             after, wait_s = page.next_after, WAIT_S
 
-    def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page | Trouble:
+    def _fetch(self, after: int | None, limit: int, wait_s: int) -> Page:
         until_s = time.monotonic() + wait_s + self._session.timeout_s
         client = self._session.connect()
-        if isinstance(client, Trouble):
-            return client
         args = self._selection.arguments(after, limit, wait_s)
         id_ = client.send("journal", args, wait_s + daemon_s(until_s - wait_s - time.monotonic()))
         reply = self._receive(client, id_, until_s)
-        if isinstance(reply, Trouble):
-            return reply
         items = corrected_events(reply.body) if self.corrects_times else reply.body.get("items", ())
         return _page_of(reply, items, after or 0)
 
-    def _receive(self, client: ControlClient, id_: int, until_s: float) -> Reply | Trouble:
+    def _receive(self, client: ControlClient, id_: int, until_s: float) -> Reply:
         while True:
-            reply = client.page(id_, min(until_s, time.monotonic() + OUTPUT_CHECK_S))
-            if isinstance(reply, Reply) or reply.node is not None or reply.code != CODE_TIMED_OUT:
+            if reply := client.page_if_any(id_, min(until_s, time.monotonic() + OUTPUT_CHECK_S)):
                 return reply
             if time.monotonic() >= until_s:
-                return reply
+                raise timed_out(client.node)
             self._require_reader()
 
     def _require_reader(self) -> None:
@@ -239,22 +226,22 @@ class _Outage:
         self._until_s = 0.0
         self._retry_s = RETRY_S_MIN
         self.is_ongoing = False
-        self.final_error = Trouble("", "")
+        self.final_error = Error("", "")
         """The error to report if the reader gives up."""
 
-    def should_give_up(self, trouble: Trouble, after: int) -> bool:
+    def should_give_up(self, error: Error, after: int) -> bool:
         """Whether the reader gives up after this error. Reports the start of an outage."""
         resume = self._session.resume_hint(after + 1)
-        self.final_error = trouble._replace(hint=trouble.hint or resume)
-        if trouble.code not in _TRANSIENT or self._timeout_s <= 0:
+        self.final_error = error.reworded(hint=error.hint or resume)
+        if error.code not in _TRANSIENT or self._timeout_s <= 0:
             return True
         now_s = time.monotonic()
         if not self.is_ongoing:
             self.is_ongoing, self._until_s = True, now_s + self._timeout_s
             hint = f"waiting up to {self._timeout_s:g} s for it"
-            self._session.note("reconnecting", trouble.reason, hint)
-        reason = f"{trouble.reason}, for {self._timeout_s:g} s"
-        self.final_error = trouble._replace(reason=reason, hint=resume)
+            self._session.note("reconnecting", error.reason, hint)
+        reason = f"{error.reason}, for {self._timeout_s:g} s"
+        self.final_error = error.reworded(reason=reason, hint=resume)
         return now_s >= self._until_s
 
     def pause(self) -> None:

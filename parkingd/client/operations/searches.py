@@ -6,7 +6,6 @@ from collections.abc import Callable
 from fnmatch import translate
 from typing import Final
 
-from parkingd.client.control.client import Trouble
 from parkingd.client.operations.asking import Ask, TakeItems
 from parkingd.core.plates.normalization import (
     REGION_MARK,
@@ -24,7 +23,7 @@ SIMILAR_MAX: Final = 5
 PAGE_ITEMS: Final = 2_000
 
 
-def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document | Trouble:
+def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document:
     """The stays of one plate, or of every plate that matches a pattern with `ANYTHING`. A plate
     without a region matches any region."""
     if ANYTHING not in plate:
@@ -40,8 +39,7 @@ def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document
         is_inside = is_inside or bool(matching)
         (take_items or items.extend)(matching)
 
-    if isinstance(found := ask("vehicles", {}, take), Trouble):
-        return found
+    found = ask("vehicles", {}, take)
     return found | {"kind": "Vehicle", "plate": pattern, "inside": is_inside, "items": items}
 
 
@@ -66,7 +64,7 @@ def _letters(part: str) -> str:
     return letters or ""
 
 
-def similar(ask: Ask, plate: str) -> Document | Trouble:
+def similar(ask: Ask, plate: str) -> Document:
     """The `SIMILAR_MAX` stays whose plates a camera would most easily confuse with this one, the
     most similar first."""
     if (key := normalise_plate(plate)) is None:
@@ -80,10 +78,10 @@ def similar(ask: Ask, plate: str) -> Document | Trouble:
         best[:] = sorted(best, key=lambda each: each[:2])[:SIMILAR_MAX]
 
     found = ask("vehicles", {}, take)
-    return found if isinstance(found, Trouble) else found | {"items": [it for _, _, it in best]}
+    return found | {"items": [it for _, _, it in best]}
 
 
-def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> Document | Trouble:
+def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> Document:
     """The cars that entered before this time, oldest first: possible missed exits. They are sorted
     as text, which takes a third of the memory of objects."""
     before = rfc3339(before_ms)
@@ -94,8 +92,7 @@ def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> Docu
             if stay["since"] < before:
                 lines.append(f"{stay['since']}{len(lines):09d} {json.dumps(stay)}")
 
-    if isinstance(found := ask("vehicles", {}, take), Trouble):
-        return found
+    found = ask("vehicles", {}, take)
     lines.sort()
     items: list[Document] = []
     for start in range(0, len(lines), PAGE_ITEMS):

@@ -16,7 +16,7 @@ from contextlib import suppress
 from typing import Final
 
 from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.control.pictures import Picture, Pictures
 from parkingd.core.plates.normalization import UNREADABLE
@@ -153,7 +153,7 @@ class CameraIntake:
         replies = await asyncio.gather(*(self._record(it, at_ms) for it in reported))
         for reading, reply in zip(reported, replies, strict=True):
             contact = contact_of(self._reader, SENDER, reading, reply)
-            is_left = not isinstance(reply, Trouble) and reply.get("what") == LEFT_TO_MEMBER.what
+            is_left = isinstance(reply, dict) and reply.get("what") == LEFT_TO_MEMBER.what
             if self._availability.is_offline:  # The node takes any car for a sign of life.
                 contact = contact._replace(content=Content.OFFLINE)
             elif is_left:  # The member reports the car.
@@ -170,9 +170,13 @@ class CameraIntake:
             del self._unread[passage]
         return arrival.is_set()
 
-    async def _record(self, reading: Reading, at_ms: int) -> Document | Trouble:
+    async def _record(self, reading: Reading, at_ms: int) -> Document | Error:
+        """The result for one reading. An error does not affect the other cars of a message."""
         if isinstance(reading, NotUnderstood):
-            return Trouble("usage", reading.reason, reading.hint)
+            return Error("usage", reading.reason, reading.hint)
         if not isinstance(reading, Car):
             return {}
-        return await self._calls.call(reading.verb, reading.broadcast_args, Arrival(at_ms))
+        try:
+            return await self._calls.call(reading.verb, reading.broadcast_args, Arrival(at_ms))
+        except Error as error:
+            return error

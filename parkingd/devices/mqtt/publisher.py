@@ -19,7 +19,7 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.carpark.device_status.signs import free_on_signs
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import NodeCalls
 from parkingd.core.lot.devices import Broker
 from parkingd.devices.mqtt.decisions import LastDecisions
@@ -65,10 +65,6 @@ _GATE_FIELDS: Final = (
     "mode_next",
 )
 _DECISION_FIELDS: Final = ("gate", "type", "reason", "time")
-
-
-class _Unanswered(Exception):
-    """The node cannot answer now. The next round asks again."""
 
 
 class Publisher:
@@ -131,7 +127,7 @@ class Publisher:
         while link.is_open:
             try:
                 self._round(link)
-            except _Unanswered:
+            except Error:  # The node cannot answer now.
                 time.sleep(1)
             time.sleep(PAUSE_S)
 
@@ -232,10 +228,7 @@ class Publisher:
         self._published = state
 
     def _ask(self, verb: str, args: dict[str, object] | None = None) -> Document:
-        answer = self._call(verb, args or {})
-        if isinstance(answer, Trouble):
-            raise _Unanswered
-        return answer
+        return self._call(verb, args or {})
 
 
 def _text(document: Document, fields: tuple[str, ...] | None = None) -> str:

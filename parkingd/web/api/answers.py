@@ -5,7 +5,7 @@ import time
 from collections.abc import Mapping
 from typing import Any
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
@@ -29,10 +29,10 @@ class Answers:
 
     async def call(
         self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
-    ) -> Document | Trouble:
+    ) -> Document:
         """Call the node, and return the part of its reply that the client may see."""
         found = await self.calls.call(verb, args, arrival)
-        if self._is_for_lanes and not isinstance(found, Trouble):
+        if self._is_for_lanes:
             return without_other_plates(found)
         return found
 
@@ -40,20 +40,21 @@ class Answers:
         self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
     ) -> Response:
         """Call the node, and convert its reply to an HTTP response."""
-        found = await self.call(verb, args, arrival)
-        if not isinstance(found, Trouble):
-            return document(found, (CLOSE,) if verb == "leave" else ())
-        if found.code == ErrorCode.REQUEST_REUSED:
-            found = found._replace(hint="use a new Idempotency-Key for each request")
-        return self.refusal(found)
+        try:
+            found = await self.call(verb, args, arrival)
+        except Error as error:
+            if error.code == ErrorCode.REQUEST_REUSED:
+                raise error.reworded(hint="use a new Idempotency-Key for each request") from None
+            raise
+        return document(found, (CLOSE,) if verb == "leave" else ())
 
-    def error(self, why: Trouble) -> Document:
+    def error(self, why: Error) -> Document:
         """An object of kind Error."""
         return self.wrap("Error", to_fields(Failure(why.code, why.reason, why.hint)))
 
     def refusal(
         self,
-        why: Trouble,
+        why: Error,
         headers: tuple[tuple[str, str], ...] = (),
         more: Mapping[str, object] | None = None,
     ) -> Response:
@@ -78,7 +79,7 @@ def document(found: Mapping[str, object], headers: tuple[tuple[str, str], ...] =
     return Response(200, _text(found), JSON, headers)
 
 
-def status_of(why: Trouble) -> int:
+def status_of(why: Error) -> int:
     """The HTTP status for this error."""
     return STATUS_OF_CODE.get(why.code, 500)
 
@@ -87,7 +88,7 @@ def _text(found: Mapping[str, object]) -> bytes:
     return json.dumps(found, sort_keys=True).encode() + b"\n"
 
 
-def wrong_role(role: str, roles: tuple[str, ...]) -> Trouble:
+def wrong_role(role: str, roles: tuple[str, ...]) -> Error:
     """The error for a token that lacks the required role."""
     reason = f"the role {role} is not allowed to do this"
-    return Trouble("forbidden", reason, f"use a token with the role {' or '.join(roles)}")
+    return Error("forbidden", reason, f"use a token with the role {' or '.join(roles)}")

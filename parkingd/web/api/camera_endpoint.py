@@ -11,7 +11,7 @@ from http import HTTPStatus
 from typing import Final
 from urllib.parse import parse_qsl
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import Arrival
 from parkingd.control.pictures import Picture, Pictures, identified
 from parkingd.core.lot.device_tables import gate_of_camera
@@ -68,25 +68,26 @@ class CameraEndpoint:
         self._readers = readers
         self._parsing = asyncio.Lock()
 
-    def find(self, name: str, path: str) -> Sequence[CameraReader] | Trouble:
-        """The camera with this name; for the path of a gate, all cameras of that gate."""
+    def find(self, name: str, path: str) -> Sequence[CameraReader]:
+        """The camera with this name; for the path of a gate, all cameras of that gate. Raises
+        Error if there is none."""
         readers = self._readers
         if path.startswith(GATES_PATH):
             if name not in readers:
                 hint = "post to /v1/gates/N/plates; `parkingd-ctl devices apply` sets the cameras"
-                return Trouble("unknown_path", "no gate takes plates at this path", hint)
+                raise Error("unknown_path", "no gate takes plates at this path", hint)
             gate = gate_of_camera(name)
             return [readers[it] for it in sorted(readers) if gate_of_camera(it) == gate]
         if name in readers:
             return [readers[name]]
         hint = f"configured cameras: {', '.join(readers) or 'none'}"
-        return Trouble("unknown_path", "unknown camera", hint)
+        raise Error("unknown_path", "unknown camera", hint)
 
     def too_large(self, reader: CameraReader, reason: str) -> Response:
         """The refusal of a message that is too large. It has the fields that the camera expects as
         an acknowledgement, so that the camera does not send the message again."""
-        trouble = Trouble("usage", reason, Cause.TOO_LARGE.hint)
-        response = self._answers.refusal(trouble, (CLOSE,), reader.answer)
+        error = Error("usage", reason, Cause.TOO_LARGE.hint)
+        response = self._answers.refusal(error, (CLOSE,), reader.answer)
         return replace(response, status=HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
 
     async def take(
@@ -123,24 +124,27 @@ class CameraEndpoint:
         more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
         car, chosen = max(zip(cars, answers, strict=True), key=lambda it: _severity(it[1]))
         contact = contact_of(reader, request.host, car, chosen)
-        if isinstance(chosen, Trouble):
+        if isinstance(chosen, Error):
             final = reader.answer if status_of(chosen) < 500 else {}
             return self._answers.refusal(chosen, more={**final, **more}), contact
         return document({**chosen, **reader.answer, **more}), contact
 
     async def _outcome(
         self, car: Car | NotUnderstood, arrival: Arrival, turn_ms: int, by: str
-    ) -> Document | Trouble:
-        """The reply for one car. ``turn_ms``: how long the earlier cars of the message took, which
-        does not make an `enter` late."""
+    ) -> Document | Error:
+        """The reply for one car, or its error. ``turn_ms``: how long the earlier cars of the
+        message took, which does not make an `enter` late."""
         if isinstance(car, NotUnderstood):
-            return Trouble("usage", car.reason, car.hint)
+            return Error("usage", car.reason, car.hint)
         if car.verb == "enter":
             arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
-        return await self._answers.acting_as(by).call(car.verb, identified(car), arrival)
+        try:
+            return await self._answers.acting_as(by).call(car.verb, identified(car), arrival)
+        except Error as error:
+            return error
 
-    def _as_document(self, answer: Document | Trouble) -> Document:
-        return self._answers.error(answer) if isinstance(answer, Trouble) else answer
+    def _as_document(self, answer: Document | Error) -> Document:
+        return self._answers.error(answer) if isinstance(answer, Error) else answer
 
 
 def _address_fields(request: Request) -> dict[str, str]:
@@ -156,5 +160,5 @@ def _fit(reading: Reading) -> tuple[int, bool]:
     return worst_first.index(type(reading)), is_own
 
 
-def _severity(answer: Document | Trouble) -> int:
-    return status_of(answer) if isinstance(answer, Trouble) else 200
+def _severity(answer: Document | Error) -> int:
+    return status_of(answer) if isinstance(answer, Error) else 200

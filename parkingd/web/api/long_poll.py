@@ -10,7 +10,7 @@ from contextlib import suppress
 from functools import partial
 
 from parkingd.carpark.api.commands import JOURNAL_WAIT_S_MAX
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import NodeCalls
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcome import ErrorCode
@@ -24,10 +24,10 @@ class LongPolls:
         self._read = partial(calls.call, "journal")
         self._pacer = pacer
         self._turns = TimedSemaphore("streams and long polls", 4, wait_s=20)
-        self._shared: asyncio.Future[Document | Trouble] | None = None
+        self._shared: asyncio.Future[None] | None = None
         self._shared_after = 0
 
-    async def poll(self, args: dict[str, object]) -> Document | Trouble:
+    async def poll(self, args: dict[str, object]) -> Document:
         """The reply that the control socket gives to `journal` with these arguments."""
         wait_s = args.get("wait")
         if not isinstance(wait_s, int) or not 0 < wait_s <= JOURNAL_WAIT_S_MAX:
@@ -35,7 +35,8 @@ class LongPolls:
         loop = asyncio.get_running_loop()
         until_s, missed = loop.time() + wait_s, 0
         notes: Document = {}
-        while not isinstance(page := await self._page(args | {"wait": 0}), Trouble):
+        while True:
+            page = await self._page(args | {"wait": 0})
             page["missed"] = missed = missed + page["missed"]
             notes |= {key: page[key] for key in ("known_since", "snapshot") if key in page}
             page |= notes
@@ -49,20 +50,23 @@ class LongPolls:
                     await self._wait_beyond(page["next"])
         return page
 
-    async def _page(self, args: dict[str, object]) -> Document | Trouble:
+    async def _page(self, args: dict[str, object]) -> Document:
         await self._pacer.wait()
         try:
             async with self._turns:
                 return await self._read(args)
         except Busy as error:
-            return Trouble(ErrorCode.OVERLOADED, str(error), "try again in a moment")
+            raise Error(ErrorCode.OVERLOADED, str(error), "try again in a moment") from None
 
     async def _wait_beyond(self, seq: int) -> None:
         """Wait until the journal has an event after ``seq``. May return early, so the caller must
         check again."""
         if self._shared is None or self._shared.done():
-            args: dict[str, object] = {"after": seq, "limit": 1, "wait": JOURNAL_WAIT_S_MAX}
-            self._shared = asyncio.create_task(self._read(args))
+            self._shared = asyncio.create_task(self._await_event(seq))
             self._shared_after = seq
         if seq >= self._shared_after:
             await asyncio.shield(self._shared)
+
+    async def _await_event(self, after: int) -> None:
+        with suppress(Error):  # Each client learns of it from its own next request.
+            await self._read({"after": after, "limit": 1, "wait": JOURNAL_WAIT_S_MAX})

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from ipaddress import ip_address
 from typing import NamedTuple
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.protocol.wire.messages import Address, is_loopback
 from parkingd.web.http.messages import Request
 
@@ -26,7 +26,7 @@ class PlainHttp(NamedTuple):
         is_own = request.host.partition("%")[0].removeprefix("::ffff:") == request.local_host
         return not (request.is_private or is_own or self.is_behind_tls_proxy)
 
-    def refusal(self, request: Request) -> Trouble:
+    def refusal(self, request: Request) -> Error:
         """The error for an exposed request that a lane would not make."""
         office = self.office()
         if office is None or is_loopback(office.host):
@@ -37,7 +37,7 @@ class PlainHttp(NamedTuple):
                 f"use https://{Address(host, office.port)} and trust its /ca.crt, which you fetch "
                 "on the node's machine"
             )
-        return Trouble(
+        return Error(
             "forbidden",
             f"{request.path} requires HTTPS from another machine",
             f"{way}; if your own proxy or mesh encrypts the traffic, give the node "

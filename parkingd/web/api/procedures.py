@@ -13,8 +13,8 @@ from typing import Any, Final
 
 from parkingd.carpark.api.commands import Verb
 from parkingd.carpark.calls.late_requests import UNATTENDED_MS
-from parkingd.client.control.client import Trouble
 from parkingd.client.doctor.checkup import doctor
+from parkingd.client.errors import Error
 from parkingd.client.operations import searches
 from parkingd.client.operations.asking import Ask, TakeItems
 from parkingd.client.operations.bulk_removal import remove_all
@@ -66,14 +66,10 @@ def checked_arguments(verb: str, given: dict[str, object]) -> dict[str, Any]:
     }
 
 
-def perform(  # noqa: C901 - one arm per procedure
-    answers: Answers, verb: str, given: dict[str, object], arrival: Arrival
-) -> Response:
-    """The response to the request. Blocks. Raises UsageError."""
+def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arrival) -> Response:
+    """The response to the request. Blocks. Raises Error and UsageError."""
 
-    def ask(
-        verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None
-    ) -> Document | Trouble:
+    def ask(verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None) -> Document:
         step = arrival._replace(at_ms=boot_ms()) if verb == "remove" else None
         return answers.calls.call_from_thread(verb, args, step, LIST_S, take_items)
 
@@ -103,37 +99,30 @@ def perform(  # noqa: C901 - one arm per procedure
             found = export_list(ask, body.add_text, args["group"], args["spreadsheet"])
         case _:
             found = ask(verb, given, body.add_items)
-    if isinstance(found, Trouble):
-        return answers.refusal(found)
     return body.response(CSV) if PATH_VERBS[verb].answer == CSV_ANSWER else body.as_json(found)
 
 
-def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document | Trouble:
+def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document:
     if boot_ms() - arrival.at_ms >= UNATTENDED_MS:
-        return Trouble(TOO_LATE.code, TOO_LATE.reason, "retry it")
+        raise Error(TOO_LATE.code, TOO_LATE.reason, "retry it")
     request = os.urandom(REQUEST_ID_BYTES)
     return remove_all(ask, args["older_than_ms"], args["reason"], request)
 
 
-def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document | Trouble:
+def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document:
     if clash := given.keys() & {"after", "limit", "wait"}:
         raise UsageError(f"newest and {min(clash)} are mutually exclusive")
     args = checked_arguments("journal", given)
     chosen = Selection._make(args[name] for name in Selection._fields)
 
-    def fetch(after: int | None, limit: int, wait_s: int) -> Page | Trouble:
-        if isinstance(it := ask("journal", chosen.arguments(after, limit, wait_s)), Trouble):
-            return it
+    def fetch(after: int | None, limit: int, wait_s: int) -> Page:
+        it = ask("journal", chosen.arguments(after, limit, wait_s))
         page = Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
         return page._replace(known_since=it.get("known_since"), gaps=it.get("gaps", ()))
 
     journal = JournalScan(fetch)
     last = journal.end()
-    if isinstance(last, Trouble):
-        return last
     page = next(journal.newest(args["newest"], last))
-    if isinstance(page, Trouble):
-        return page
     body = {"items": page.events, "next": last, "last": last, "missed": 0, "journal": page.journal}
     if page.known_since:
         body["known_since"] = page.known_since

@@ -9,12 +9,13 @@ import asyncio
 import json
 import logging
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, Final
 from urllib.parse import parse_qs
 
 from parkingd.carpark.api.commands import LANE, Verb
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error, usage_error
 from parkingd.control.calls import NodeCalls
 from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
@@ -58,9 +59,6 @@ CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 LEAVE_RESPONSE_S: Final = 2.0
 """How long shutdown waits for the response to `leave` to be sent."""
 
-NO_TOKEN: Final = Trouble(
-    "unauthorized", "no valid token", "send the header Authorization: Bearer TOKEN"
-)
 
 _log = logging.getLogger("parkingd")
 
@@ -112,7 +110,7 @@ class ApiService:
             tls=tls,
             headers=self._headers,
             failed=lambda why: self._answers.refusal(
-                Trouble(why.code, why.reason, why.hint), (CLOSE,)
+                Error(why.code, why.reason, why.hint), (CLOSE,)
             ),
             rejected=self._contacts.on_rejection,
         )
@@ -153,18 +151,22 @@ class ApiService:
             )
         if path not in PATHS:
             self._contacts.on_unknown_path(request)
-        if isinstance(caller := self._caller(request), Trouble):
+        try:
+            caller = self._caller(request)
+        except Error as why:
             is_bearer = request.headers.get("authorization", "").lower().startswith("bearer ")
             error = ', error="invalid_token"' if is_bearer else ""
-            return self._unauthorized(request, caller, f'Bearer realm="parkingd"{error}')
+            return self._unauthorized(request, why, f'Bearer realm="parkingd"{error}')
         if (verb := PATHS.get(path)) is None:
             hint = f"{PATH} lists all paths"
-            return self._answers.refusal(Trouble("unknown_path", "no such path", hint))
+            return self._answers.refusal(Error("unknown_path", "no such path", hint))
         return self._wrong_method(request) or self._route_verb(request, verb, caller)
 
-    def _caller(self, request: Request) -> Grant | Trouble:
-        """The caller of this request."""
-        return self._tokens.bearer(request.headers.get("authorization", "")) or NO_TOKEN
+    def _caller(self, request: Request) -> Grant:
+        """The caller of this request. Raises Error if it is unknown."""
+        if token := self._tokens.bearer(request.headers.get("authorization", "")):
+            return token
+        raise _no_token("send the header Authorization: Bearer TOKEN")
 
     def _route_verb(self, request: Request, verb: Verb, caller: Grant) -> Route | Response:
         role, is_exposed = caller.role, self._plain.exposes(request)
@@ -203,16 +205,16 @@ class ApiService:
         if token is None:
             self._contacts.on_unauthorized(request)
             hint = "give the token as the password, or as ?token=TOKEN if it has the role lane"
-            return self._unauthorized(
-                request, NO_TOKEN._replace(hint=hint), 'Basic realm="parkingd"'
-            )
+            return self._unauthorized(request, _no_token(hint), 'Basic realm="parkingd"')
         self._contacts.on_token(request)
         if token.role not in CAMERA_ROLES:
             self._contacts.refuse(request, Cause.WRONG_ROLE)
             return self._answers.refusal(wrong_role(token.role, CAMERA_ROLES))
-        if isinstance(readers := self._cameras.find(name, request.path), Trouble):
+        try:
+            readers = self._cameras.find(name, request.path)
+        except Error as error:
             self._contacts.refuse(request, Cause.UNKNOWN_NAME)
-            return self._answers.refusal(readers)
+            return self._answers.refusal(error)
         first = readers[0]
         loops = [it for it in readers if it.camera.format.is_loop]
         if loops and request.method == "GET":  # The input of a relay can often only call a URL.
@@ -225,10 +227,10 @@ class ApiService:
         large = partial(self._cameras.too_large, first) if first.answer else None
         return Route(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
 
-    def _unauthorized(self, request: Request, trouble: Trouble, challenge: str) -> Response:
+    def _unauthorized(self, request: Request, error: Error, challenge: str) -> Response:
         if request.headers.get("authorization"):
-            _log_refusal(request, trouble.code)
-        return self._answers.refusal(trouble, (("WWW-Authenticate", challenge),))
+            _log_refusal(request, error.code)
+        return self._answers.refusal(error, (("WWW-Authenticate", challenge),))
 
     def _wrong_method(
         self, request: Request, more: Mapping[str, object] | None = None
@@ -236,8 +238,8 @@ class ApiService:
         if request.method in (methods := self._methods(request.path)):
             return None
         reason = f"{request.path} does not allow {request.method}"
-        trouble = Trouble("wrong_method", reason, f"send it as {methods[0]}")
-        return self._answers.refusal(trouble, (allow(methods),), more)
+        error = Error("wrong_method", reason, f"send it as {methods[0]}")
+        return self._answers.refusal(error, (allow(methods),), more)
 
     def _methods(self, path: str) -> tuple[str, ...]:
         """The HTTP methods that this path allows; none for an unknown path. They are no secret,
@@ -259,7 +261,9 @@ class ApiService:
             args = read_arguments(verb, request, answers.calls.node)
             return await serve(answers, verb, args, request)
         except UsageError as error:
-            return answers.refusal(Trouble("usage", str(error), error.hint))
+            return answers.refusal(usage_error(error))
+        except Error as error:
+            return answers.refusal(error)
 
     async def _change(
         self, answers: Answers, verb: Verb, args: dict[str, object], request: Request
@@ -296,8 +300,7 @@ class ApiService:
         if verb is EVENTS:
             last_id = request.headers.get("last-event-id")
             stream = EventStream(partial(self._poll, request), args, last_id)
-            if trouble := await stream.open():
-                return answers.refusal(trouble)
+            await stream.open()
             return Response(200, b"", CONTENT_TYPE, (UNBUFFERED,), stream.blocks, padding=COMMENT)
         if verb.name == "journal":
             found = await self._poll(request, args)
@@ -305,7 +308,7 @@ class ApiService:
             timeout_s = checked_arguments("wait", args)["timeout"]
             conditions = {"conditions": args["conditions"]}
             found = await answers.calls.call("wait", conditions, request.arrival, timeout_s)
-        return answers.refusal(found) if isinstance(found, Trouble) else document(found)
+        return document(found)
 
     async def _answer_camera(
         self, by: str, readers: Sequence[CameraReader], body: Upload, request: Request
@@ -316,13 +319,17 @@ class ApiService:
         asyncio.get_running_loop().call_soon(self._contacts.on_message, request, contact, text)
         return response
 
-    async def _poll(self, request: Request, args: dict[str, object]) -> Document | Trouble:
+    async def _poll(self, request: Request, args: dict[str, object]) -> Document:
         """One long poll of the journal. The client's token may be revoked while it waits."""
         page = await self._polls.poll(args)
-        caller = self._caller(request)
-        if isinstance(caller, Trouble) or caller.role not in EVENTS.roles:
-            return Trouble("unauthorized", "the token was revoked", "use a valid token")
-        return page
+        with suppress(Error):
+            if self._caller(request).role in EVENTS.roles:
+                return page
+        raise Error("unauthorized", "the token was revoked", "use a valid token")
+
+
+def _no_token(hint: str) -> Error:
+    return Error("unauthorized", "no valid token", hint)
 
 
 def _log_refusal(request: Request, code: str, **more: str) -> None:

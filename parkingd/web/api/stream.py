@@ -18,9 +18,10 @@ Source: HTML Standard, section "Server-sent events".
 import json
 import re
 from collections.abc import AsyncGenerator, Awaitable, Callable
+from contextlib import suppress
 from typing import Any, Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.client.operations.journal_pages import Page, missed_event
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import API, Document
@@ -46,7 +47,7 @@ COMMENT: Final = b":\n"
 RETRY: Final = b"retry: 1000\n\n"
 """Sets the client's reconnection delay, in milliseconds."""
 
-Ask = Callable[[dict[str, object]], Awaitable[Document | Trouble]]
+Ask = Callable[[dict[str, object]], Awaitable[Document]]
 """Sends a `journal` request."""
 
 
@@ -67,23 +68,19 @@ class EventStream:
             self._journal, _, after = last_id.partition("-")
             args["after"] = int(after)
 
-    async def open(self) -> Trouble | None:
-        """Fetch the first page. Returns the error, if any."""
-        page = await self._page(0)
-        self._take(page)
-        return page if isinstance(page, Trouble) else None
+    async def open(self) -> None:
+        """Fetch the first page. Raises Error."""
+        self._take(await self._page(0))
 
     async def blocks(self) -> AsyncGenerator[bytes]:
         """The body of the stream. Ends at the first error from the node."""
         yield RETRY
-        while self._text:
-            yield self._text
-            self._take(await self._page(WAIT_S))
+        with suppress(Error):
+            while True:
+                yield self._text
+                self._take(await self._page(WAIT_S))
 
-    def _take(self, page: Page | Trouble) -> None:
-        self._text = b""
-        if isinstance(page, Trouble):
-            return
+    def _take(self, page: Page) -> None:
         events, after = page.events, page.next_after
         if self._journal not in ("", page.journal) or page.last < page.after:
             events, after = [reset := _reset_event(page)], page.last
@@ -96,10 +93,8 @@ class EventStream:
         self._text = "".join((*blocks, f"id: {page.journal}-{after}\n\n")).encode()
         self._journal, self._args["after"] = page.journal, after
 
-    async def _page(self, wait_s: int) -> Page | Trouble:
+    async def _page(self, wait_s: int) -> Page:
         found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})
-        if isinstance(found, Trouble):
-            return found
         shared = {"kind": "Event", **{name: found[name] for name in ("api", "node", "at")}}
         after = self._args.get("after")
         return Page(

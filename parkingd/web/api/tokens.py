@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 from urllib.parse import parse_qs
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.core.lot.access import LANE, NO_ACCESS, OPERATOR, Grant, digest_of, id_of
 from parkingd.errors import ConfigError
 from parkingd.peers.secrets.keys import is_credential, others_bits
@@ -19,11 +19,14 @@ CAMERA_ROLES: Final = (LANE, OPERATOR)
 
 FILE_BYTES_MAX: Final = 64 * 1024
 
-UNCONFIRMED: Final = Trouble(
-    "not_ready",
-    "this node has just started or was restored, and may not know of every removal",
-    "try again or use another node; after a restore, run `parkingd-ctl access confirm`",
-)
+
+def unconfirmed() -> Error:
+    """The error for a credential that this node cannot verify yet."""
+    return Error(
+        "not_ready",
+        "this node has just started or was restored, and may not know of every removal",
+        "try again or use another node; after a restore, run `parkingd-ctl access confirm`",
+    )
 
 
 class Tokens:
@@ -79,8 +82,9 @@ class Tokens:
             return False
         return (digest := digest_of(text)) in self._file or id_of(digest) in self.access.ids
 
-    def bearer(self, authorization: str) -> Grant | Trouble | None:
-        """The token in this Authorization header; None if it has no valid bearer token."""
+    def bearer(self, authorization: str) -> Grant | None:
+        """The token in this Authorization header; None if it has no valid bearer token. Raises
+        `unconfirmed`."""
         scheme, _, token = authorization.partition(" ")
         return self._find(token.strip()) if scheme.lower() == "bearer" else None
 
@@ -110,10 +114,12 @@ class Tokens:
         return found if found and found.role == LANE else None
 
     def _valid(self, token: str) -> Grant | None:
-        found = self._find(token)
-        return found if isinstance(found, Grant) else None
+        try:
+            return self._find(token)
+        except Error:
+            return None
 
-    def _find(self, token: str) -> Grant | Trouble | None:
+    def _find(self, token: str) -> Grant | None:
         """Look up a token. The replicated state takes precedence over the token file, both for a
         removal and for the role."""
         access, digest = self.access, digest_of(token)
@@ -122,4 +128,6 @@ class Tokens:
         replicated, in_file = access.token(digest), self._file.get(digest)
         if replicated is None or access.is_confirmed or replicated.role == LANE:
             return replicated or in_file
-        return in_file or UNCONFIRMED
+        if in_file is None:
+            raise unconfirmed()
+        return in_file

@@ -10,7 +10,7 @@ import re
 from http import HTTPStatus
 from typing import Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.core.remarks import Coded
 from parkingd.web.http.messages import CLOSE, READ_METHODS, Request, Response, refusal
 
@@ -31,8 +31,8 @@ HEADERS: Final = (
 _HOST: Final = re.compile(r"([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:.]{2,45}\])(:[0-9]{1,5})?")
 
 
-def forgery(request: Request) -> Trouble | None:
-    """Check for cross-site request forgery. Returns the error if the request may come from another
+def refuse_forgery(request: Request) -> None:
+    """Check for cross-site request forgery. Raises Error if the request may come from another
     origin than the office's page."""
     headers = request.headers
     if "sec-fetch-site" in headers:
@@ -42,12 +42,11 @@ def forgery(request: Request) -> Trouble | None:
         is_foreign = headers.get("origin") not in (None, f"https://{host}", f"http://{host}")
     if is_foreign or headers.get(PAGE_HEADER.lower()) != "1":
         hint = f"send it from the office's own origin, with the header {PAGE_HEADER}: 1"
-        return Trouble(
+        raise Error(
             "forbidden",
             Coded("the request does not come from the office's page", "foreign_origin"),
             hint,
         )
-    return None
 
 
 def to_https(request: Request) -> Response:

@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Callable
 from functools import partial
 from typing import Any, Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.calls import NodeCalls
 from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
@@ -20,18 +20,17 @@ from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.plain_http import PlainHttp
 from parkingd.web.api.service import ApiService
-from parkingd.web.api.tokens import UNCONFIRMED, Tokens
+from parkingd.web.api.tokens import Tokens, unconfirmed
 from parkingd.web.http.messages import READ_METHODS, Request, Response
 from parkingd.web.http.server import Route
-from parkingd.web.office.browser_rules import HEADERS, forgery, to_https
+from parkingd.web.office.browser_rules import HEADERS, refuse_forgery, to_https
 from parkingd.web.office.certificates import Certificates
 from parkingd.web.office.session_paths import SESSION_PATHS, office_openapi
 from parkingd.web.office.sessions import Sessions, cookie_name
 from parkingd.web.office.static_files import static_files
 
-NO_SESSION: Final = Trouble("unauthorized", "no valid session", "sign in, or send a token")
-NO_PATH: Final = Trouble("unknown_path", "no such path", "cameras post to the port of --api")
-NO_PICTURE: Final = Trouble("unknown_path", "no such picture", "a picture is kept for minutes")
+NO_PATH: Final = Error("unknown_path", "no such path", "cameras post to the port of --api")
+NO_PICTURE: Final = Error("unknown_path", "no such picture", "a picture is kept for minutes")
 
 PICTURES_PATH: Final = "/pictures/"
 
@@ -92,14 +91,16 @@ class OfficeService(ApiService):
         if path.startswith(PICTURES_PATH):
             # An image cannot send the page's header. `HEADERS` keep it from other origins.
             if self.sessions.account(request) is None:
-                return self._answers.refusal(NO_SESSION._replace(hint="sign in"))
+                return self._answers.refusal(_no_session("sign in"))
             return self._wrong_method(request) or Route(self._capacity.others, self._picture, 0)
         if not path.startswith("/v1/") or camera_in(path) is not None:
             return self._answers.refusal(NO_PATH)
         if path not in SESSION_PATHS:
             return super()._route(request)
-        if (forged := forgery(request)) is not None:
-            return self._answers.refusal(forged)
+        try:
+            refuse_forgery(request)
+        except Error as error:
+            return self._answers.refusal(error)
         return self._wrong_method(request) or self.sessions.route(request, SESSION_PATHS[path])
 
     async def _picture(self, request: Request) -> Response:
@@ -113,11 +114,18 @@ class OfficeService(ApiService):
 
         return Response(200, b"", media_type, stream=pieces, length=len(data))
 
-    def _caller(self, request: Request) -> Grant | Trouble:
+    def _caller(self, request: Request) -> Grant:
         """The account or token that has sent the request. A valid session takes precedence, because
         a reverse proxy may add credentials of its own."""
         if (account := self.sessions.account(request)) is not None:
-            return forgery(request) or account
+            refuse_forgery(request)
+            return account
         if "authorization" in request.headers:
             return super()._caller(request)
-        return NO_SESSION if self._tokens.access.is_confirmed else UNCONFIRMED
+        if not self._tokens.access.is_confirmed:
+            raise unconfirmed()
+        raise _no_session("sign in, or send a token")
+
+
+def _no_session(hint: str) -> Error:
+    return Error("unauthorized", "no valid session", hint)

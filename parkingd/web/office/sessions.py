@@ -8,18 +8,18 @@ import asyncio
 import logging
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from typing import Final
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error, usage_error
 from parkingd.core.lot.access import LINK_MS, Access, Grant
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.web.api.answers import Answers, document
-from parkingd.web.api.tokens import UNCONFIRMED
+from parkingd.web.api.tokens import unconfirmed
 from parkingd.web.http.messages import Headers, Request, Response
 from parkingd.web.http.pools import ConnectionPool
 from parkingd.web.http.server import Route
@@ -38,18 +38,18 @@ BODY_BYTES_MAX: Final = 4 * 1024
 """The body limit of these requests: enough for the longest password with every character
 escaped."""
 
-WRONG_PASSWORD: Final = Trouble(
-    "wrong_password", "the name or the password is wrong", "an operator can give you a new link"
-)
-WRONG_OLD_PASSWORD: Final = WRONG_PASSWORD._replace(
-    reason=Coded("the old password is wrong", "wrong_old_password")
-)
-INVALID_LINK: Final = Trouble(
-    "invalid_link", "this link has expired or has been used", "ask an operator for a new one"
-)
-SESSION_ENDED: Final = Trouble("unauthorized", "the session has ended", "sign in again")
+_WRONG_PASSWORD: Final = "the name or the password is wrong"
+_WRONG_OLD_PASSWORD: Final = Coded("the old password is wrong", "wrong_old_password")
 
 _log = logging.getLogger("parkingd")
+
+
+class _Throttled(Error):
+    """An attempt that comes too soon after wrong passwords."""
+
+    def __init__(self, wait_s: int) -> None:
+        super().__init__("too_many_attempts", "too many wrong passwords", f"wait {wait_s} s")
+        self.wait_s = wait_s
 
 
 class Sessions:
@@ -100,77 +100,85 @@ class Sessions:
         if path.name == "session":
             return self._session(self.account(request))
         if not self._access().is_confirmed:
-            return self._answers.refusal(UNCONFIRMED)
+            return self._answers.refusal(unconfirmed())
         pool = self._sign_ins if path.name == "sign_in" else self._changes
         return Route(pool, partial(self._answer, path), BODY_BYTES_MAX)
 
     async def _answer(self, path: SessionPath, request: Request) -> Response:
         try:
-            fields = path.fields(request)
+            serve: Callable[..., Awaitable[Response]] = getattr(self, f"_{path.name}")
+            return await serve(request, **path.fields(request))
         except UsageError as error:
-            return self._answers.refusal(Trouble("usage", str(error), error.hint))
-        result: Response | Trouble = await getattr(self, f"_{path.name}")(request, **fields)
-        return self._answers.refusal(result) if isinstance(result, Trouble) else result
+            return self._answers.refusal(usage_error(error))
+        except _Throttled as error:
+            return self._answers.refusal(error, (("Retry-After", str(error.wait_s)),))
+        except Error as error:
+            return self._answers.refusal(error)
 
     async def _sign_in(
         self, request: Request, name: str, password: str, remember: bool
-    ) -> Response | Trouble:
+    ) -> Response:
         name = name.strip()
         account = await self._verify(request, name, self._access().account_named(name), password)
-        if not isinstance(account, Grant):
-            return account
-        return self._start(request, account.id, account.secret, remember) or WRONG_PASSWORD
+        if account and (session := self._start(request, account.id, account.secret, remember)):
+            return session
+        raise _wrong_password(_WRONG_PASSWORD)
 
     async def _change_password(
         self, request: Request, old_password: str, password: str
-    ) -> Response | Trouble:
-        if (signed_in := self.account(request)) is None:
-            return SESSION_ENDED
-        account = await self._verify(request, signed_in.name, signed_in, old_password)
-        if not isinstance(account, Grant):
-            return WRONG_OLD_PASSWORD if account is WRONG_PASSWORD else account
-        self._throttle.forgive(account.name)  # A weak new password is not a guess.
-        remember = is_remembered(self._token(request), time.time())
-        return await self._set_password(request, account, password, remember) or SESSION_ENDED
+    ) -> Response:
+        if (signed_in := self.account(request)) is not None:
+            if not (
+                account := await self._verify(request, signed_in.name, signed_in, old_password)
+            ):
+                raise _wrong_password(_WRONG_OLD_PASSWORD)
+            self._throttle.forgive(account.name)  # A weak new password is not a guess.
+            remember = is_remembered(self._token(request), time.time())
+            if session := await self._set_password(request, account, password, remember):
+                return session
+        raise Error("unauthorized", "the session has ended", "sign in again")
 
     async def _verify(
         self, request: Request, name: str, account: Grant | None, password: str
-    ) -> Grant | Response | Trouble:
-        """The account if this is its password, or else the refusal."""
+    ) -> Grant | None:
+        """The account if this is its password."""
         if wait_s := math.ceil(self._throttle.attempt(name, time.monotonic())):
             _report("sign_in_throttled", request, account)
-            why = Trouble("too_many_attempts", "too many wrong passwords", f"wait {wait_s} s")
-            return self._answers.refusal(why, (("Retry-After", str(wait_s)),))
+            raise _Throttled(wait_s)
         stored = "" if account is None else account.secret
         is_right = await asyncio.wrap_future(self._hashing.submit(is_password, password, stored))
         if account is None or not is_right:
             _report("sign_in_refused", request, account)
-            return WRONG_PASSWORD
+            return None
         return account
 
-    async def _link_check(self, request: Request, link: str) -> Response | Trouble:
-        if (account := self._linked(request, link)) is None:
-            return INVALID_LINK
+    async def _link_check(self, request: Request, link: str) -> Response:
+        account = self._linked(request, link)
         return document(self._answers.wrap("LinkedAccount", {"name": account.name}))
 
     async def _link_accept(
         self, request: Request, link: str, password: str, remember: bool
-    ) -> Response | Trouble:
-        if (account := self._linked(request, link)) is None:
-            return INVALID_LINK
-        return await self._set_password(request, account, password, remember) or INVALID_LINK
+    ) -> Response:
+        account = self._linked(request, link)
+        if session := await self._set_password(request, account, password, remember):
+            return session
+        raise _invalid_link()
 
     async def _set_password(
         self, request: Request, account: Grant, password: str, remember: bool
-    ) -> Response | Trouble | None:
+    ) -> Response | None:
         """Store a new password and start a session. Returns None if the account was removed or got
         another password meanwhile."""
         if (reason := weakness(password, account.name)) is not None:
-            return Trouble("weak_password", reason, "use four or more unrelated words")
+            raise Error("weak_password", reason, "use four or more unrelated words")
         stored = await asyncio.wrap_future(self._hashing.submit(hash_password, password))
         old = {"replaces": account.secret} if account.has_password else {}
-        if (why := await self._change(account, "set_password", hash=stored, **old)) is not None:
-            return None if why.code == "usage" else why
+        try:
+            await self._change(account, "set_password", hash=stored, **old)
+        except Error as error:
+            if error.code != "usage":
+                raise
+            return None
         return self._start(request, account.id, stored, remember)
 
     async def _forget_session(self, request: Request) -> Response:
@@ -182,21 +190,22 @@ class Sessions:
     async def _sign_out(self, request: Request, **only: str | int) -> Response:
         no_cookie = self._cookie("", 0)
         if (account := self.account(request)) is not None:
-            if (why := await self._change(account, "sign_out", **only)) is not None:
-                return self._answers.refusal(why, no_cookie)
+            try:
+                await self._change(account, "sign_out", **only)
+            except Error as error:
+                return self._answers.refusal(error, no_cookie)
             _report("signed_out", request, account, logging.INFO)
         return self._session(None, no_cookie)
 
-    def _linked(self, request: Request, link: str) -> Grant | None:
+    def _linked(self, request: Request, link: str) -> Grant:
         account = self._links.holder(link, self._access(), time.time())
         if account is None or account.has_password:
             _report("link_refused", request, None)
-            return None
+            raise _invalid_link()
         return account
 
-    async def _change(self, account: Grant, verb: str, **args: str | int) -> Trouble | None:
-        found = await self._answers.acting_as(account.name).call(verb, {"id": account.id, **args})
-        return found if isinstance(found, Trouble) else None
+    async def _change(self, account: Grant, verb: str, **args: str | int) -> None:
+        await self._answers.acting_as(account.name).call(verb, {"id": account.id, **args})
 
     def _start(self, request: Request, id_: str, stored: str, remember: bool) -> Response | None:
         """Start a session. Returns None if the account was removed or got another password while
@@ -226,6 +235,15 @@ class Sessions:
             "has_ca": self._has_ca,
         }
         return document(self._answers.wrap("Session", body), headers)
+
+
+def _wrong_password(reason: str) -> Error:
+    return Error("wrong_password", reason, "an operator can give you a new link")
+
+
+def _invalid_link() -> Error:
+    reason = "this link has expired or has been used"
+    return Error("invalid_link", reason, "ask an operator for a new one")
 
 
 def cookie_name(keys: KeyPair) -> str:

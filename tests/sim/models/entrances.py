@@ -10,7 +10,7 @@ from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.commands import VERBS
 from parkingd.cli.ctl import main
 from parkingd.cli.session.ctl_session import Session
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.control.list_zones import WithZone, with_zone_rules
 from parkingd.formats.documents import office
 from parkingd.formats.documents.document_values import envelope
@@ -20,6 +20,7 @@ from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.past import Latest
 from parkingd.storage.past_reader import past_item
 from parkingd.web.api.arguments import parameters_of, wire_arguments
+from tests.support.outcomes import outcome
 from tests.support.watching import wait_until
 
 
@@ -39,17 +40,17 @@ class Entrances:
             command = with_zone_rules(command)
         handle = box.submit(command)
         wait_until(box.stage, lambda: box.answer(handle) is not None)
-        if isinstance(outcome := box.answer(handle), Failure):
-            return Trouble(outcome.code, outcome.reason, outcome.hint)
-        kind, body = to_document(outcome)
+        if isinstance(result := box.answer(handle), Failure):
+            raise Error(result.code, result.reason, result.hint)
+        kind, body = to_document(result)
         if take_items:
             take_items(body["items"])
         return envelope(kind, box.name, box.now.wall_ms, body)
 
     def http(self, verb, key=None, **body):
-        """A request with this JSON body. ``key`` is its `Idempotency-Key`."""
+        """A request with this JSON body. ``key`` is its `Idempotency-Key`. An error is returned."""
         args = wire_arguments(body, parameters_of(VERBS[verb]))
-        return self.call(verb, args | ({"request": key} if key else {}))
+        return outcome(self.call, verb, args | ({"request": key} if key else {}))
 
     def ctl(self, *words):
         """A command line that succeeds. Returns its JSON."""

@@ -6,7 +6,7 @@ from itertools import product
 
 from parkingd.carpark.notifications.arrivals import WatchedArrivals
 from parkingd.carpark.operator.list_writes import ENTRIES_FULL, LIST_FULL
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.office import search_item
 from parkingd.protocol.wire.reports import Arrival
@@ -56,9 +56,9 @@ class Checks:
         try:
             expected = lot.listed | rule()
         except Refused:
-            assert isinstance(response, Trouble), "the command is not refused"
+            assert isinstance(response, Error), "the command is not refused"
             return
-        if isinstance(response, Trouble):
+        if isinstance(response, Error):
             assert response.code == "list_full", response
             is_full = self.is_crowded and len(node.events()) >= SMALL_LIMITS["ALL_ENTRIES_MAX"]
             assert is_full or self._exceeds_limits(expected)

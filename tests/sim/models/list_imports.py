@@ -6,15 +6,13 @@ from itertools import groupby
 from operator import itemgetter
 from typing import NamedTuple
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.web.api.list_preview import list_preview
 from tests.sim.models.entrances import Entrances
 
 ROUTES = ("command", "preview")
 """`list import`, or `list_preview` and then `list_rows`, as the office and other programs send."""
-
-NO_ANSWER = Trouble("no_answer", "the connection was lost")
 
 
 class Import(NamedTuple):
@@ -58,7 +56,7 @@ class Importer(Entrances):
         if self._failing and self._failing[:2] == (verb, self.verbs.count(verb)):
             if self._failing.is_carried_out:
                 super().call(verb, args)
-            return NO_ANSWER
+            raise Error("no_answer", "the connection was lost")
         return super().call(verb, args, take_items)
 
     def command(self, job, *flags):
@@ -85,9 +83,7 @@ class Importer(Entrances):
                     None,
                     job.max_removals,
                 )
-        except UsageError:
-            return None
-        if isinstance(found, Trouble):
+        except Error, UsageError:
             return None
         assert found["questions"] == []
         return found | {"items": list(found["items"]), "changes": list(found["changes"])}
@@ -111,7 +107,8 @@ class Importer(Entrances):
         first_removal = len(items) - preview["last_removals"]
         for part in (items[:first_removal], items[first_removal:]):
             for _, rows in groupby(part, itemgetter("plate")):
-                if (response := self.http("list_rows", rows=list(rows))) is NO_ANSWER:
+                if isinstance(response := self.http("list_rows", rows=list(rows)), Error):
+                    assert response.code == "no_answer"
                     return failed
                 failed += response["failed"]
             if failed:

@@ -5,12 +5,11 @@ from datetime import datetime
 from types import SimpleNamespace
 
 from parkingd import CarPark, Error
-from parkingd.client.connections import error_of
-from parkingd.client.control.client import Trouble
 from parkingd.formats.documents.document_values import rfc3339
 from tests.sim.models.list_imports import Importer
 from tests.sim.models.list_reference import NO_END, NO_START, Entry
 from tests.support.checkpoint import Checkpoint
+from tests.support.outcomes import outcome
 
 HOUR_MS, DAY_MS = 3_600_000, 86_400_000
 FIRST_DAY = 5
@@ -28,7 +27,9 @@ class ListNode(Importer):
         self._origin_ms = (box.now.wall_ms // DAY_MS + 1 - FIRST_DAY) * DAY_MS
 
     def call(self, verb, args, take_items=None):
-        self._response = super().call(verb, args, take_items)
+        self._response = outcome(super().call, verb, args, take_items)
+        if isinstance(self._response, Error):
+            raise self._response
         return self._response
 
     def go_to(self, hour):
@@ -88,7 +89,7 @@ class ListNode(Importer):
         if "" in (args.get("until"), args.get("reason")) and entrance == "python":
             entrance = "shell"  # The method cannot clear these fields.
         print("  ", entrance, action, plate, given, *switches)
-        self._response = Trouble("usage", "the client has refused it")
+        self._response = Error("usage", "the client has refused it")
         getattr(self, f"_by_{entrance}")(action, plate, args, switches)
         return self._response
 
@@ -97,7 +98,7 @@ class ListNode(Importer):
         flags = [f"--{names.get(name, name)}={it}" for name, it in args.items()]
         flags += [f"--{it.replace('_', '-')}" for it in switches]
         status, _, err = self.run("list", action, plate, *flags)
-        assert bool(status) == isinstance(self._response, Trouble), err
+        assert bool(status) == isinstance(self._response, Error), err
 
     def _by_http(self, action, plate, args, switches):
         args |= dict.fromkeys(switches, True)
@@ -107,9 +108,7 @@ class ListNode(Importer):
 
     def _by_python(self, action, plate, args, switches):
         def ask(verb, args, *_, **__):
-            if isinstance(response := self.call(verb, args), Trouble):
-                raise error_of(response)
-            return response
+            return self.call(verb, args)
 
         for name in args.keys() & {"valid_from", "until", "period"}:
             args[name] = datetime.fromisoformat(args[name])

@@ -14,8 +14,10 @@ from math import inf
 from pathlib import Path
 from typing import Any, Final, Self
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from tests.support.harness import Daemon, plate_numbers
+from tests.support.outcomes import outcome
 from tests.support.polling import until
 from tests.system.net.lab import Document
 
@@ -97,7 +99,6 @@ class Watch(Workers):
         with closing(daemon.client()) as client:
             while True:
                 answer = client.call(verb, {})
-                assert not isinstance(answer, Trouble), (daemon.name, answer)
                 self.seen.append(answer)
                 yield
                 time.sleep(LOOK_S)
@@ -115,7 +116,7 @@ class Cars(Workers):
     ) -> None:
         """``parked_max``: the cars that a lane keeps inside; beyond that, the oldest leaves."""
         self.refusals: list[Document] = []
-        self.troubles: list[Trouble] = []
+        self.troubles: list[Error] = []
         self._answered = 0
         self._controls = [daemon.control for daemon in daemons]
         self._parked: list[deque[str]] = [deque() for _ in daemons]
@@ -164,7 +165,7 @@ class Cars(Workers):
 class Caller:
     """A client that fails over to the next daemon, and retries with the same request id."""
 
-    def __init__(self, controls: Sequence[Path], first: int, troubles: list[Trouble]) -> None:
+    def __init__(self, controls: Sequence[Path], first: int, troubles: list[Error]) -> None:
         """``first``: the index of the control socket to try first. ``troubles``: collects each
         failed attempt."""
         self._controls = [*controls[first:], *controls[:first]]
@@ -182,28 +183,28 @@ class Caller:
         args = {"plate": plate, "gate": gate, "request": os.urandom(16)}
         for attempt in range(TRIES_MAX):
             answer = self._try(self._controls[attempt % len(self._controls)], verb, args)
-            if not isinstance(answer, Trouble):
+            if not isinstance(answer, Error):
                 return answer
             self._troubles.append(answer)
             time.sleep(LOOK_S)
         raise AssertionError(f"nobody answers {verb} {plate}: {self._troubles[-3:]}")
 
-    def _try(self, control: Path, verb: str, args: dict[str, Any]) -> Document | Trouble:
+    def _try(self, control: Path, verb: str, args: dict[str, Any]) -> Document | Error:
         """Send the request on the existing connection, or on a new one."""
         client = self._clients.get(control)
         if client is None:
-            made = ControlClient.connect(control, ASK_S)
-            if isinstance(made, Trouble):
+            made = outcome(ControlClient.connect, control, ASK_S)
+            if isinstance(made, Error):
                 self._unreachable.add(control)
                 return made
             client = self._clients[control] = made
-        answer = client.call(verb, args)
-        if isinstance(answer, Trouble):
+        answer = outcome(client.call, verb, args)
+        if isinstance(answer, Error):
             self._clients.pop(control).close()
         elif control in self._unreachable:
             # The first request to a starting daemon may spend its deadline in the socket's queue.
             # The manual tells clients to retry these denials.
             self._unreachable.remove(control)
             if answer.get("reason") in ("no_owner", "not_ready"):
-                return Trouble(answer["reason"], "the daemon was starting", "")
+                return Error(answer["reason"], "the daemon was starting", "")
         return answer

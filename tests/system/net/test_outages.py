@@ -7,7 +7,6 @@ from contextlib import closing
 
 import pytest
 
-from parkingd.client.control.client import Trouble
 from tests.support.harness import agree, frozen
 from tests.support.polling import TIMEOUT_S, until
 from tests.system.net.lab import (
@@ -96,7 +95,6 @@ def test_a_frozen_node_blocks_no_other_node_and_each_gate_has_one_owner_when_it_
         answers = [client.receive(woken_s + TIMEOUT_S) for _ in lost]
 
     for answer in answers:
-        assert not isinstance(answer, Trouble), answer
         decision = answer.body
         # It may have forwarded the request to the new owner. It admits no car under its old claim,
         # unless its connections return so late that it has declared all others dead.

@@ -13,10 +13,12 @@ from urllib.parse import urlencode
 from uuid import uuid4
 
 from parkingd.carpark.api.commands import VERBS
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from tests.support.api import TOKENS
 from tests.support.harness import Daemon
 from tests.support.http import NO_RESPONSE, fetch
+from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S
 
 ANSWER_S = 5.0
@@ -38,12 +40,12 @@ def by_socket(
     daemon: Daemon, verb: str, args: dict[str, Any], answer_s: float
 ) -> dict[str, Any] | None:
     """Ask through the control socket."""
-    client = ControlClient.connect(daemon.control, 0.2)
-    if isinstance(client, Trouble):
+    client = outcome(ControlClient.connect, daemon.control, 0.2)
+    if isinstance(client, Error):
         return None
     with closing(client):
-        answer = client.call(verb, args, answer_s)
-    return None if isinstance(answer, Trouble) else answer
+        answer = outcome(client.call, verb, args, answer_s)
+    return None if isinstance(answer, Error) else answer
 
 
 def by_http(

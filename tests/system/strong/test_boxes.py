@@ -7,7 +7,8 @@ from uuid import uuid4
 
 import pytest
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
+from tests.support.outcomes import outcome
 from tests.support.polling import until
 from tests.system.net.lab import NetLab, last, shared_out, taken_over, whole
 from tests.system.net.network import refusal
@@ -64,7 +65,7 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
 
     def ask_alone():
         with closing(lone.client(5)) as client:
-            return [client.call("enter", car) for car in cars]
+            return [outcome(client.call, "enter", car) for car in cars]
 
     with ThreadPoolExecutor() as pool:
         pool.submit(last, PARTITION_S)
@@ -74,7 +75,7 @@ def test_a_partition_under_200_arrivals_on_each_side_ends_with_exactly_100_cars(
         print(f"other nodes serve its gates {time.monotonic() - cut_s:.1f} s after the cut")
     results = together.result()
     print(f"the longest wait on the side of the quorum: {max(t.took_s for t in results):.1f} s")
-    assert {it.code if isinstance(it, Trouble) else str(it) for it in alone.result()} == {
+    assert {it.code if isinstance(it, Error) else str(it) for it in alone.result()} == {
         "no_majority"
     }
     lab.network.heal()

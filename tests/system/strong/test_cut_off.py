@@ -4,7 +4,9 @@ import signal
 import time
 from uuid import uuid4
 
-from parkingd.client.control.client import Trouble
+import pytest
+
+from parkingd.client.errors import Error
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import until
 from tests.system.strong.etcd import EtcdCluster
@@ -70,7 +72,8 @@ def test_a_denied_car_is_not_admitted_by_a_node_that_resumes(
     client = larry.client(1.0)
     larry.process.send_signal(signal.SIGSTOP)
     args = {"plate": "KA2", "gate": 1, "request": bytes.fromhex(request)}
-    assert isinstance(client.call("enter", args, 1.0), Trouble)
+    with pytest.raises(Error):
+        client.call("enter", args, 1.0)
     client.close()
     assert gary.ctl("enter", "KA2", 1, "--request-id", request).document["reason"] == "full"
     gary.read("exit", "KA1", 1)

@@ -8,7 +8,6 @@ import subprocess
 from base64 import b64decode
 from pathlib import Path
 
-from parkingd.client.control.client import Trouble
 from parkingd.peers.etcd.client import RUNS_MAX
 from tests.support.certificates import make_certificate
 from tests.support.endless_erasure import ENDLESS_ERASURE, is_in_files
@@ -269,8 +268,7 @@ def test_a_full_etcd_is_recovered_by_the_documented_procedure(
         revision = str(member.post("/v3/maintenance/status", {})["header"]["revision"])
         for words in (("compact", revision), ("defrag",), ("alarm", "disarm")):
             etcdctl(member, *words)
-        answer = persist([larry], 0, "enter", {"plate": "KA3", "gate": 1})
-        assert not isinstance(answer, Trouble)
+        persist([larry], 0, "enter", {"plate": "KA3", "gate": 1})
         until(lambda: larry.plates() == ["KA3"], "the exit is recorded")
 
 

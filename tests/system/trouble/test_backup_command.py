@@ -11,6 +11,7 @@ import pytest
 from parkingd.cli.install.restore import Restore
 from parkingd.errors import ConfigError
 from tests.support.harness import CTL_COMMAND, Cluster, Daemon
+from tests.support.outcomes import outcome
 from tests.support.polling import until
 
 
@@ -49,7 +50,7 @@ def test_a_client_that_dies_leaves_no_copy(cluster: Cluster) -> None:
     (left := cluster.data_dir("gary") / "parkingd.db.outgoing.partial").touch()
     client = cluster.start("gary").client()
     assert not left.exists()
-    assert "expired" in str(client.call("backup", {"copy": part["copy"], "offset": 5000}))
+    assert "expired" in str(outcome(client.call, "backup", {"copy": part["copy"], "offset": 5000}))
     client.close()
 
 

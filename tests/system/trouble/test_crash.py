@@ -4,8 +4,9 @@ import signal
 import threading
 from typing import Any
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from tests.support.harness import Cluster, Daemon, agree, plate_numbers
+from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S, until
 
 CARS_BEFORE_THE_KILL = 300
@@ -19,13 +20,13 @@ class Driver(threading.Thread):
         self._client = daemon.client()
         self._plates = plate_numbers(prefix)
         self.acknowledged: list[str] = []
-        self.trouble: Trouble | None = None
+        self.trouble: Error | None = None
 
     def run(self) -> None:
         while self.trouble is None:
             plate = next(self._plates)
-            answer = self._client.call("track", {"plate": plate, "gate": 1})
-            if isinstance(answer, Trouble):
+            answer = outcome(self._client.call, "track", {"plate": plate, "gate": 1})
+            if isinstance(answer, Error):
                 self.trouble = answer
             else:
                 self.acknowledged.append(plate)

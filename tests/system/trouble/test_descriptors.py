@@ -7,7 +7,7 @@ from contextlib import ExitStack, closing, contextmanager
 
 import pytest
 
-from parkingd.client.control.client import Trouble
+from parkingd.client.errors import Error
 from tests.support.harness import agree
 from tests.support.polling import until
 
@@ -38,7 +38,8 @@ def test_a_new_client_waits_and_a_connected_client_is_served(cluster):
         assert not is_warned(old)
         with without_descriptors(gary):
             new = gary.client()
-            assert isinstance(new.call("lot", {}, 0.5), Trouble)
+            with pytest.raises(Error):
+                new.call("lot", {}, 0.5)
             assert old.call("track", {"plate": "KA1", "gate": 1})["plate"] == "KA1"
             until(lambda: is_warned(old), "a warning")
         with closing(new):

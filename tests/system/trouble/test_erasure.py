@@ -2,7 +2,9 @@
 
 from contextlib import closing
 
-from parkingd.client.control.client import Trouble
+import pytest
+
+from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S
 from parkingd.daemon.erasure_requests import read_timeout_s
 from tests.support.endless_erasure import ENDLESS_ERASURE, is_in_files
@@ -30,7 +32,8 @@ def test_cars_pass_during_an_erasure_and_every_node_finishes_it_after_a_kill(
         for number, daemon in enumerate(daemons):
             until(lambda it=daemon: "GONE1" not in last_plates(it), "the erasure has begun")
             assert daemon.read("enter", f"CAR{number}", 1)["decision"] == "admitted"
-        assert isinstance(client.page(request, 0), Trouble), "forget must not respond yet"
+        with pytest.raises(Error):  # forget must not respond yet.
+            client.page(request, 0)
     for daemon in daemons:
         daemon.end()
     for daemon in daemons:  # Each starts alone, so that no member can do its work.

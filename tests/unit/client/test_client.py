@@ -10,11 +10,13 @@ import msgpack
 import pytest
 
 from parkingd.client.control import client as client_module
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import Reply, Request, encode_reply
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
+from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S, until
 from tests.support.stand_in import StandIn
 
@@ -28,7 +30,6 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
 @pytest.fixture
 def client(server: RunningServer) -> Iterator[ControlClient]:
     client = ControlClient.connect(server.path, 5)
-    assert isinstance(client, ControlClient)
     yield client
     client.close()
 
@@ -39,7 +40,6 @@ def test_a_hundred_thousand_stays_arrive_as_items(
 ) -> None:
     server.node.rows = vehicle_rows(100_000)
     document = client.call("vehicles", {})
-    assert not isinstance(document, Trouble)
     assert len(document["items"]) == 100_000
     assert document["items"][0] == {
         "plate": "CAR000000",
@@ -55,14 +55,13 @@ def test_a_hundred_thousand_stays_arrive_as_items(
 def test_no_stays_are_an_empty_list(server: RunningServer, client: ControlClient) -> None:
     server.node.rows = ()
     document = client.call("vehicles", {})
-    assert not isinstance(document, Trouble)
     assert document["items"] == []
 
 
 def test_an_unanswered_request_times_out(server: RunningServer, client: ControlClient) -> None:
     server.node.silent = True
-    trouble = client.call("lot", {}, timeout_s=0.05)
-    assert isinstance(trouble, Trouble)
+    trouble = outcome(client.call, "lot", {}, timeout_s=0.05)
+    assert isinstance(trouble, Error)
     assert trouble.code == "timed_out"
 
 
@@ -71,7 +70,6 @@ def test_a_reply_to_an_earlier_request_is_not_mistaken_for_the_current_one(
 ) -> None:
     client.send("status", {})
     document = client.call("lot", {})
-    assert not isinstance(document, Trouble)
     assert document["kind"] == "Lot"
 
 
@@ -82,13 +80,12 @@ def test_a_daemon_that_stops_during_a_request_is_detected_before_the_timeout(
     with running(tmp_path) as server:
         server.node.silent = True
         client = ControlClient.connect(server.path, 60)
-        assert isinstance(client, ControlClient)
         client.send("lot", {})
         until(lambda: bool(server.node.seen))
     with running(tmp_path) if is_back else nullcontext():
-        trouble = client.receive(time.monotonic() + 60)
+        trouble = outcome(client.receive, time.monotonic() + 60)
         client.close()
-    assert isinstance(trouble, Trouble)
+    assert isinstance(trouble, Error)
     assert trouble.code == "daemon_stopped"
 
 
@@ -104,7 +101,6 @@ class LeavingDaemon(StandIn):
 def test_the_last_reply_of_a_daemon_may_arrive_after_its_lock_is_released(tmp_path: Path) -> None:
     daemon = LeavingDaemon(control_socket_path(tmp_path, "default", "gary"))
     client = ControlClient.connect(daemon.path, 30)
-    assert isinstance(client, ControlClient)
     answer = client.call("leave", {})
     client.close()
     daemon.stop()
@@ -136,8 +132,8 @@ def test_text_that_is_not_unicode_is_a_usage_error(client: ControlClient) -> Non
 
 
 def connect_code(path: Path) -> str:
-    client = ControlClient.connect(path, 5)
-    assert isinstance(client, Trouble)
+    client = outcome(ControlClient.connect, path, 5)
+    assert isinstance(client, Error)
     return client.code
 
 
@@ -156,9 +152,9 @@ def test_a_daemon_that_has_not_bound_its_socket_yet_is_reported_as_starting(
 ) -> None:
     monkeypatch.setattr(client_module, "START_WAIT_S_MAX", 0.05)
     lock = ControlLock.acquire(control_socket_path(tmp_path, "default", "gary"))
-    trouble = ControlClient.connect(control_socket_path(tmp_path, "default", "gary"), 5)
+    trouble = outcome(ControlClient.connect, control_socket_path(tmp_path, "default", "gary"), 5)
     lock.release()
-    assert isinstance(trouble, Trouble)
+    assert isinstance(trouble, Error)
     assert "starting" in trouble.reason
 
 
@@ -169,7 +165,6 @@ def test_a_socket_without_a_lock_file_is_tried(tmp_path: Path) -> None:
         assert connect_code(path) == "no_daemon"
         forwarded.listen()
         client = ControlClient.connect(path, 5)
-        assert isinstance(client, ControlClient)
         client.close()
 
 
@@ -195,14 +190,13 @@ def test_a_late_error_is_not_mistaken_for_the_reply_to_the_next_request(
     """Covers `call` and `page_of` on one connection."""
     no_gate = {"plate": "ABC123", "gate": 9}
     client.send("track", no_gate)
-    entry = client.call("track", {"plate": "ABC123", "gate": 1})
-    assert not isinstance(entry, Trouble), entry
+    client.call("track", {"plate": "ABC123", "gate": 1})
     client.send("track", no_gate)
     reply = client.page_of({client.send("lot", {})}, time.monotonic() + TIMEOUT_S)
     assert isinstance(reply, Reply)
     assert reply.kind == "Lot"
-    trouble = client.call("track", no_gate)
-    assert isinstance(trouble, Trouble)
+    trouble = outcome(client.call, "track", no_gate)
+    assert isinstance(trouble, Error)
     assert trouble.code == "unknown_gate"
 
 
@@ -248,7 +242,6 @@ class NewerDaemon(StandIn):
 def test_fields_and_columns_of_a_newer_daemon_are_ignored(verb: str, tmp_path: Path) -> None:
     daemon = NewerDaemon(control_socket_path(tmp_path, "default", "gary"))
     client = ControlClient.connect(daemon.path, 5)
-    assert isinstance(client, ControlClient)
     document = client.call(verb, {})
     client.close()
     daemon.stop()

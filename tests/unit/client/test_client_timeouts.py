@@ -11,7 +11,8 @@ import pytest
 import parkingd
 from parkingd.carpark.api.commands import Track, WaitFor
 from parkingd.client import awaited
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from tests.support.control_fake import RunningServer, running, vehicle_rows
 from tests.support.polling import TIMEOUT_S, until
 
@@ -43,9 +44,7 @@ def tracked(server: RunningServer) -> list[str]:
 
 
 def connected(server: RunningServer) -> ControlClient:
-    client = ControlClient.connect(server.path, 5)
-    assert isinstance(client, ControlClient)
-    return client
+    return ControlClient.connect(server.path, 5)
 
 
 def test_the_daemon_gets_less_time_than_the_caller_waits(server: RunningServer) -> None:
@@ -59,7 +58,8 @@ def test_the_daemon_gets_less_time_than_the_caller_waits(server: RunningServer) 
 def test_a_call_that_timed_out_unsent_is_not_sent_by_the_next_call(server: RunningServer) -> None:
     with paused(server):
         client = connected(server)
-        assert isinstance(client.call("track", {"plate": "LATE1", "gate": 1}, 0.02), Trouble)
+        with pytest.raises(Error):
+            client.call("track", {"plate": "LATE1", "gate": 1}, 0.02)
     client.call("track", {"plate": "NEXT1", "gate": 1})
     client.close()
     assert tracked(server) == ["NEXT1"]
@@ -69,7 +69,8 @@ def test_a_cancelled_call_stops_between_two_pages(server: RunningServer) -> None
     server.node.rows, server.node.page_rows = vehicle_rows(50), 1
     client, items = connected(server), list[object]()
     client.is_wanted = lambda: not items
-    assert isinstance(client.call("vehicles", {}, take_items=items.extend), Trouble)
+    with pytest.raises(Error):
+        client.call("vehicles", {}, take_items=items.extend)
     client.close()
     assert len(items) == 1
 

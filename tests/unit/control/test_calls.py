@@ -12,6 +12,7 @@ from parkingd.control import server as server_module
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.system.clock import boot_ms
 from tests.support.control_fake import running, vehicle_rows
+from tests.support.outcomes import outcome
 from tests.support.polling import until
 
 CAR = {"plate": "A1", "gate": 1}
@@ -47,14 +48,16 @@ def test_the_node_learns_that_a_call_was_abandoned(server, calls, cause):
     timeout_s = 0.01 if cause == "timeout" else 600
     call = begin(calls, calls.call("enter", CAR, Arrival(boot_ms(), left.is_set), timeout_s))
     until(lambda: server.node.seen)
-    {"client leaves": left.set, "task is cancelled": call.cancel, "timeout": call.result}[cause]()
+    {"client leaves": left.set, "task is cancelled": call.cancel, "timeout": call.exception}[
+        cause
+    ]()
     until(lambda: server.abandoned == [1])
-    assert call.cancelled() or call.result().code == "timed_out"
+    assert call.cancelled() or call.exception().code == "timed_out"
 
 
 @pytest.mark.parametrize("reason", ["\ud800", 2**64, "a" * 70_000], ids=["text", "number", "size"])
 def test_what_no_frame_can_hold_does_not_reach_the_node(server, calls, reason):
-    refusal = begin(calls, calls.call("remove", {"plate": "A1", "reason": reason})).result()
+    refusal = begin(calls, calls.call("remove", {"plate": "A1", "reason": reason})).exception()
     assert (refusal.code, refusal.node, server.node.seen) == ("usage", None, [])
 
 
@@ -72,11 +75,12 @@ def test_a_thread_does_not_wait_for_a_daemon_that_has_stopped(server, calls):
         pending = threads.submit(calls.call_from_thread, "lot", {}, timeout_s=600)
         until(lambda: server.node.seen)
         server.stop()
-    assert pending.result().code == calls.call_from_thread("lot", {}).code == "daemon_stopped"
+    later = outcome(calls.call_from_thread, "lot", {})
+    assert pending.exception().code == later.code == "daemon_stopped"
 
 
 def test_an_own_query_is_answered_while_clients_are_refused(calls, monkeypatch):
     monkeypatch.setattr(server_module, "IN_FLIGHT_MAX", 0)
-    assert begin(calls, calls.call("lot", {})).result().code == "overloaded"
+    assert begin(calls, calls.call("lot", {})).exception().code == "overloaded"
     assert isinstance(begin(calls, calls.query(ReadLot(), 1_000)).result(), Lot)
     assert calls.server.counters["requests"] == 1

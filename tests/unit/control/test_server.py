@@ -12,7 +12,7 @@ import zmq
 
 from parkingd.carpark.api.commands import RecordExit, Where
 from parkingd.carpark.api.outcomes import Lot
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
 from parkingd.control import listener
 from parkingd.control import server as control
 from parkingd.control.deadlines import times_of
@@ -78,10 +78,9 @@ def answer(client: Client) -> Reply:
 
 def lot_is_answered(server: RunningServer) -> bool:
     client = ControlClient.connect(server.path, 5)
-    assert isinstance(client, ControlClient)
     document = client.call("lot", {})
     client.close()
-    return not isinstance(document, Trouble) and document["inside"] == 1
+    return document["inside"] == 1
 
 
 def test_a_reply_has_the_request_id_the_node_name_and_the_time(

@@ -10,7 +10,7 @@ from parkingd.carpark.api.other_plates import just_read
 from parkingd.carpark.api.outcomes import Change
 from parkingd.cli.commands.device_trust import offered_certificates
 from parkingd.cli.text.render import as_table, as_tsv
-from parkingd.client.control.client import trouble_of
+from parkingd.client.control.client import error_in
 from parkingd.core.remarks import code_of
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import decode_reply, encode_reply
@@ -43,7 +43,7 @@ def test_a_refusal_crosses_the_control_socket_with_its_code_and_its_field(
     body = to_fields(Failure("usage", str(caught.value), caught.value.hint))
     assert body["remark"] == {"code": code, "text": body["reason"], "values": values}
     frame = encode_reply((1, True, "Error", "gary", 0, body, ""))
-    assert code_of(trouble_of(decode_reply(frame)).reason) == code
+    assert code_of(error_in(decode_reply(frame)).reason) == code
     assert b"secret" not in frame
 
 

@@ -8,6 +8,7 @@ from contextlib import ExitStack
 from operator import truediv
 from typing import Final, NamedTuple
 
+from parkingd.client.errors import Error
 from tests.support.polling import until
 from tests.system.net.network import refusal
 from tools.bench.figures import BenchError, Figure, Unavailable
@@ -73,7 +74,7 @@ def _play(site: Site, name: str, work: Callable[[], object]) -> Phase:
     failure = ""
     try:
         work()
-    except BenchError as error:
+    except (BenchError, Error) as error:
         failure = " ".join(str(error).split())
     worked_s = time.time() - began_s
     time.sleep(AFTERMATH_S)

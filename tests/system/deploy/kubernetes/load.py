@@ -13,7 +13,8 @@ import time
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
 from tests.support.polling import until
 from tests.system.deploy.kubernetes.api import POLL_S
 
@@ -39,15 +40,11 @@ def pods() -> dict[str, Path]:
 
 def ask(pod: str, verb: str) -> dict[str, Any]:
     """Send a request to one pod. Raises OSError when it does not respond."""
-    socket = pods().get(pod)
-    client = None if socket is None else ControlClient.connect(socket, ANSWER_S)
-    if not isinstance(client, ControlClient):
-        raise ConnectionError(f"{pod}: {client}")
-    with contextlib.closing(client):
-        said = client.call(verb, {}, 10.0)
-    if isinstance(said, Trouble):
-        raise ConnectionError(f"{pod}: {said}")
-    return said
+    try:
+        with contextlib.closing(ControlClient.connect(pods()[pod], ANSWER_S)) as client:
+            return client.call(verb, {}, 10.0)
+    except (KeyError, Error) as error:
+        raise ConnectionError(f"{pod}: {error}") from None
 
 
 class PodLanes:
@@ -103,22 +100,22 @@ class PodLanes:
             if client is None:
                 client = _connect()
                 continue
-            said = client.call(verb, args, ANSWER_S)
-            if isinstance(said, Trouble):
+            try:
+                said = client.call(verb, args, ANSWER_S)
+            except Error:
                 client.close()
                 client = None
-            elif verb == "exit" or said["decision"] == "admitted":
+                continue
+            if verb == "exit" or said["decision"] == "admitted":
                 self.longest_s = max(self.longest_s, time.monotonic() - began_s)
                 return client
-            else:
-                time.sleep(0.05)
+            time.sleep(0.05)
 
 
 def _connect() -> ControlClient | None:
     for socket in random.sample(list(found := pods()), len(found)):
-        client = ControlClient.connect(found[socket], ANSWER_S)
-        if isinstance(client, ControlClient):
-            return client
+        with contextlib.suppress(Error):
+            return ControlClient.connect(found[socket], ANSWER_S)
     time.sleep(0.1)
     return None
 

@@ -12,7 +12,9 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.client.control.client import ControlClient, Trouble
+from parkingd.client.control.client import ControlClient
+from parkingd.client.errors import Error
+from tests.support.outcomes import outcome
 from tests.system.net.meanwhile import Workers
 from tests.system.net.mixture.history import History
 
@@ -160,7 +162,7 @@ class Client:
             timeout_s = self._dice.choice(ANSWERS_S)
             answer = self._ask(node, verb, args, timeout_s)
             what = f"{verb} at gate {args['gate']}, asked at {node}:"
-            if isinstance(answer, Trouble):
+            if isinstance(answer, Error):
                 if answer.code in FINAL:
                     self._history.refused(plate, f"{what} {answer.code}, {answer.reason}")
                     return None
@@ -175,15 +177,15 @@ class Client:
                 node = self._dice.choice(sorted(self._controls))
         return None
 
-    def _ask(self, node: str, verb: str, args: Document, timeout_s: float) -> Document | Trouble:
+    def _ask(self, node: str, verb: str, args: Document, timeout_s: float) -> Document | Error:
         client = self._kept.pop(node, None)
         if client is None:
-            made = ControlClient.connect(self._controls[node], timeout_s)
-            if isinstance(made, Trouble):
+            made = outcome(ControlClient.connect, self._controls[node], timeout_s)
+            if isinstance(made, Error):
                 return made
             client = made
-        answer = client.call(verb, args, timeout_s)
-        if isinstance(answer, Trouble) or self._dice.random() < 0.3:
+        answer = outcome(client.call, verb, args, timeout_s)
+        if isinstance(answer, Error) or self._dice.random() < 0.3:
             client.close()
         else:
             self._kept[node] = client

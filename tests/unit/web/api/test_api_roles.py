@@ -10,7 +10,8 @@ from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, settin
 from parkingd.core.lot.registers import RULES
 from parkingd.protocol.wire.messages import Address
 from parkingd.web.api.service import PATHS, ApiService
-from parkingd.web.api.tokens import UNCONFIRMED, Tokens
+from parkingd.web.api.tokens import Tokens
+from tests.support.outcomes import outcome
 from tests.support.refusing_node import refusing_node
 
 TABLE = {
@@ -93,11 +94,11 @@ def test_a_removal_overrides_the_file_and_a_backup_trusts_only_lanes_and_the_fil
     tokens = Tokens(path)
 
     def names() -> list[object]:
-        found = (tokens.bearer(f"Bearer {secret_of(role)}") for role in ROLES)
-        return [it.name if isinstance(it, Grant) else it for it in found]
+        found = (outcome(tokens.bearer, f"Bearer {secret_of(role)}") for role in ROLES)
+        return [it.name if isinstance(it, Grant) else it and it.code for it in found]
 
     assert names() == ["read-line-2", None, None, "boss"]
     tokens.access = replicated("read")
     assert names() == [None, "lane", "attendant", "operator"]
     tokens.access = replicated("read", is_confirmed=False)
-    assert names() == [None, "lane", UNCONFIRMED, "boss"]
+    assert names() == [None, "lane", "not_ready", "boss"]

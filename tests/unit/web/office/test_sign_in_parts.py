@@ -8,12 +8,13 @@ import pytest
 from parkingd.core.lot.access import Access, Grant
 from parkingd.web.http.messages import Request
 from parkingd.web.office import throttle
-from parkingd.web.office.browser_rules import forgery, to_https
+from parkingd.web.office.browser_rules import refuse_forgery, to_https
 from parkingd.web.office.passwords import hash_password, is_password, weakness
 from parkingd.web.office.session_paths import SESSION_PATHS
 from parkingd.web.office.sessions import Sessions
 from parkingd.web.office.signed_tokens import TokenSigner
 from parkingd.web.office.throttle import Throttle
+from tests.support.outcomes import outcome
 
 ANNA = Grant("A" * 13, "anna", "attendant", True, "hash", True)
 BERT = replace(ANNA, id="B" * 13, name="bert", role="operator")
@@ -115,7 +116,9 @@ def test_only_a_request_of_the_own_page_is_accepted(
     headers: dict[str, str], is_accepted: bool
 ) -> None:
     usual = {"host": "10.0.0.2:9746", "parkingd-page": "1"}
-    assert (forgery(Request("POST", "/v1/remove", usual | headers)) is None) == is_accepted
+    assert (
+        outcome(refuse_forgery, Request("POST", "/v1/remove", usual | headers)) is None
+    ) == is_accepted
 
 
 def test_plain_http_is_redirected_for_a_visitor_and_refused_for_a_program() -> None:
