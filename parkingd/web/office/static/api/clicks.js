@@ -35,7 +35,7 @@ export const unknownClicks = () => [...reported.values()];
  * Sends a request under the key of its click.
  * @param {string} verb
  * @param {Record<string, unknown>} args
- * @param {(key: string) => Promise<import("./documents.js").Change>} send
+ * @param {(key: string) => Promise<import("./types.js").Change>} send
  */
 export async function sendOnce(verb, args, send) {
   const id = await hashOf(verb, args);

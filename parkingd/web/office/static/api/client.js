@@ -95,7 +95,7 @@ export const isTransient = (/** @type {unknown} */ error) =>
   error instanceof RequestError && TRANSIENT.includes(error.code);
 
 /**
- * @template {keyof import("./documents.js").Reads} Verb
+ * @template {keyof import("./types.js").Reads} Verb
  * @param {Verb} verb
  * @param {Record<string, string>} [args]
  */
@@ -104,7 +104,7 @@ export function get(verb, args = {}) {
   const path = query ? `${verb}?${query}` : verb;
   const limitMs = verb === "group_report" ? GROUP_REPORT_MS : PATIENT_MS;
   const answer = verb === "office" ? hedged(path, {}, limitMs) : request(path, {}, limitMs);
-  return /** @type {Promise<import("./documents.js").Reads[Verb]>} */ (answer);
+  return /** @type {Promise<import("./types.js").Reads[Verb]>} */ (answer);
 }
 
 /**
@@ -118,13 +118,13 @@ function write(args, more) {
 
 /**
  * Sends a request once. This is for requests whose answer cannot be had again, such as a token.
- * @template {keyof import("./documents.js").Writes} Verb
+ * @template {keyof import("./types.js").Writes} Verb
  * @param {Verb} verb
  * @param {object} args
  */
 export function post(verb, args, timeoutMs = PATIENT_MS) {
   const answer = request(verb, write(args), timeoutMs);
-  return /** @type {Promise<import("./documents.js").Writes[Verb]>} */ (answer);
+  return /** @type {Promise<import("./types.js").Writes[Verb]>} */ (answer);
 }
 
 /**
@@ -146,7 +146,7 @@ async function repeated(verb, init) {
   for (;;) {
     try {
       const answer = await hedged(verb, init, untilMs - performance.now());
-      return /** @type {import("./documents.js").Change} */ (answer);
+      return /** @type {import("./types.js").Change} */ (answer);
     } catch (error) {
       if (!isTransient(error) || performance.now() + PAUSE_MS >= untilMs) throw error;
     }

@@ -39,7 +39,7 @@ export async function run(id, action, onError = showError) {
 /**
  * Reports a success. A notice with warnings stays until it is dismissed.
  * @param {import("./dom.js").Child} text
- * @param {import("../api/documents.js").Change} [answer]
+ * @param {import("../api/types.js").Change} [answer]
  */
 export function showDone(text, answer = {}) {
   if (answer.was_done)

@@ -60,7 +60,7 @@ export function accessView() {
   ];
 }
 
-/** @param {import("../api/documents.js").Account[]} accounts */
+/** @param {import("../api/documents.js").UserRow[]} accounts */
 function users(accounts) {
   const actions = (/** @type {{name: string, role: string}} */ { name, role }) =>
     name === session().value?.name
@@ -86,7 +86,7 @@ function users(accounts) {
   );
 }
 
-/** @param {import("../api/documents.js").Token[]} rows */
+/** @param {import("../api/documents.js").TokenRow[]} rows */
 function tokens(rows) {
   if (rows.length === 0) return empty("gate", t("access.no_tokens"), t("access.no_tokens.hint"));
   const remove = (/** @type {{name: string}} */ { name }) =>
@@ -138,7 +138,7 @@ function officeUrl(page) {
   return isDirect || isLoopback ? shared : page;
 }
 
-/** @param {import("../api/documents.js").Link} answer */
+/** @param {import("../api/documents.js").UserLink} answer */
 function showLink({ name, link, ...answer }) {
   const warnings = remarksIn(answer);
   const url = link && new URL(new URL(link).hash, officeUrl(new URL(location.href))).href;

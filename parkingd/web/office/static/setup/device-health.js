@@ -3,7 +3,7 @@
 import { lookUp, t } from "../text/translate.js";
 import { currentWarnings, laneDown, toneOf } from "../text/warnings.js";
 
-/** @typedef {import("../api/documents.js").Device} Report */
+/** @typedef {import("../api/documents.js").DeviceRow} Report */
 /** @typedef {{symbol: import("../widgets/icons.js").Icon, tone: string, text: string}} Health */
 /**
  * @typedef {object} Device

@@ -188,7 +188,7 @@ function share(key, part, count) {
   return count ? t(key, { percent: Math.round((part ?? 0) * 1000) / 10, count }) : undefined;
 }
 
-/** @param {import("../api/documents.js").Ignored} row */
+/** @param {import("../api/documents.js").IgnoredRow} row */
 function ignored({ cause, reason, readings, time }) {
   const why = lookUp(`device.ignored.${cause}`) ?? reason;
   return h("p", {}, t("device.ignored.row", { why, count: readings, time: ago(time) }));

@@ -14,7 +14,7 @@ import { changeColumn } from "./settings-table.js";
 
 /** @typedef {import("../text/groups.js").GroupUse} GroupUse */
 
-/** @param {import("../api/documents.js").Lot} lot */
+/** @param {import("../api/documents.js").LotFields} lot */
 export function groupsCard(lot) {
   const rows = groupsOf(lot);
   const nameOf = (/** @type {GroupUse} */ { group }) => group;

@@ -12,7 +12,7 @@ import { icon } from "../widgets/icons.js";
 import { banner, card, loaded, table } from "../widgets/panels.js";
 import { rowButton } from "./access.js";
 
-/** @typedef {import("../api/documents.js").Member} Member */
+/** @typedef {import("../api/documents.js").MemberRow} Member */
 
 const INVITATION_S = 3600;
 

@@ -12,7 +12,7 @@ import { openDialog } from "../widgets/dialog.js";
 import { banner, card, empty, facts, loaded } from "../widgets/panels.js";
 import { NAME_FIELD, rowButton } from "./access.js";
 
-/** @typedef {import("../api/documents.js").Recipient} Recipient */
+/** @typedef {import("../api/documents.js").RecipientRow} Recipient */
 
 /** The node waits 25 s for a service. */
 const DELIVERY_MS = 35_000;

@@ -14,8 +14,8 @@ import { banner, card, table } from "../widgets/panels.js";
 import { HoursForm } from "./hours-form.js";
 import { changeColumn } from "./settings-table.js";
 
-/** @typedef {import("../api/documents.js").Gate} Gate */
-/** @typedef {import("../api/documents.js").Lot} Lot */
+/** @typedef {import("../api/documents.js").OfficeGate} Gate */
+/** @typedef {import("../api/documents.js").LotFields} Lot */
 /** @typedef {import("../text/hours.js").ModeHours} ModeHours */
 /** @typedef {import("../app/state.js").Values} Values */
 

@@ -5,7 +5,7 @@ import { dayOrMoment, moment, translatedDays, zoneName } from "./format.js";
 import { t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 
 /** A summary names this many entries. A plate may have hundreds. */
 export const NAMED_MAX = 3;

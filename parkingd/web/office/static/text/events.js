@@ -8,7 +8,7 @@ import { translatedHours } from "./hours.js";
 import { TEXTS } from "./table.js";
 import { lookUp, t } from "./translate.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 /** @typedef {import("../widgets/icons.js").Icon} Icon */
 /** @typedef {{icon: Icon, tone: string, title: string, detail: string, brief: string}} Passage */
 

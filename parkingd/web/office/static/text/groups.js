@@ -13,7 +13,7 @@ export function groupKey(name) {
 }
 
 /**
- * @param {import("../api/documents.js").Lot} lot
+ * @param {import("../api/documents.js").LotFields} lot
  * @returns {GroupUse[]}
  */
 export function groupsOf({ groups, limits }) {

@@ -3,7 +3,7 @@
 import { formatted } from "./format.js";
 import { t } from "./translate.js";
 
-/** @typedef {import("../api/documents.js").Holiday} Holiday */
+/** @typedef {import("../api/documents.js").HolidayRow} Holiday */
 
 const NO_HOLIDAYS = "none";
 

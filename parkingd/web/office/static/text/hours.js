@@ -4,7 +4,7 @@ import { translatedDays, zoneName } from "./format.js";
 import { t } from "./translate.js";
 
 /** @typedef {import("../api/documents.js").WeeklyHours} WeeklyHours */
-/** @typedef {import("../api/documents.js").Gate} Gate */
+/** @typedef {import("../api/documents.js").OfficeGate} Gate */
 /** @typedef {{gate: number, mode: (typeof TIMED_MODES)[number], rows: WeeklyHours[]}} ModeHours */
 
 export const TIMED_MODES = /** @type {const} */ (["open", "closed"]);

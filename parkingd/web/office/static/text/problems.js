@@ -45,19 +45,21 @@ export function technical(said, isNeeded = false) {
 
 /**
  * All warnings of an answer. One without a remark is often a code itself.
- * @param {import("../api/documents.js").Change} answer
+ * @param {import("../api/types.js").Change} answer
  * @returns {Remark[]}
  */
 export function remarksIn({ warnings = [], remarks: coded = [] }) {
-  return warnings.map((text) => coded.find((it) => it.text === text) ?? { code: text, text });
+  return warnings.map(
+    (text) => coded.find((it) => it.text === text) ?? { code: text, text, values: {} },
+  );
 }
 
 /**
- * @param {import("../api/documents.js").Reason} row
+ * @param {import("../api/types.js").Reason} row
  * @returns {Remark}
  */
 export function remarkOf({ reason, remark }) {
-  return remark ?? { code: "", text: reason };
+  return remark ?? { code: "", text: reason, values: {} };
 }
 
 /** @param {Remark[]} all */

@@ -5,7 +5,7 @@ import { gateName, plateText } from "./events.js";
 import { sentence } from "./problems.js";
 import { lookUp, t } from "./translate.js";
 
-/** @typedef {import("../api/documents.js").Warning} Warning */
+/** @typedef {import("../api/documents.js").OfficeWarning} Warning */
 
 const NAMED_MAX = 3;
 const LINKED_MAX = 20;

@@ -17,7 +17,7 @@ import {
   showSwitch,
 } from "./sign-in.js";
 
-/** @param {import("../api/documents.js").Session} who */
+/** @param {import("../api/types.js").Session} who */
 export function openAccount(who) {
   const { name, role } = who;
   const changer = { type: "button", onclick: () => openPasswordDialog(name) };

@@ -28,8 +28,8 @@ import { openAddDialog, openPlateDialog } from "./plate-entries.js";
  * @typedef {object} Car
  * @property {string} plate
  * @property {import("../api/documents.js").Stay[]} stays
- * @property {import("../api/documents.js").Entry[]} entries
- * @property {import("../api/documents.js").JournalEvent | undefined} last Its last passage.
+ * @property {import("../api/types.js").Entry[]} entries
+ * @property {import("../api/types.js").JournalEvent | undefined} last Its last passage.
  * @property {import("../api/documents.js").UnmatchedExit[]} exits Exits that may be its own.
  */
 

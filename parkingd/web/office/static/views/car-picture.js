@@ -7,7 +7,7 @@ import { moment } from "../text/format.js";
 import { t } from "../text/translate.js";
 import { openDialog } from "../widgets/dialog.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 
 /** @param {JournalEvent | undefined} event Its image goes when the node has dropped it. */
 export function carImage(event) {

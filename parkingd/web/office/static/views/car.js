@@ -32,7 +32,7 @@ import { carActions } from "./car-actions.js";
 import { carPicture } from "./car-picture.js";
 import { corrected, withMisreadEntries } from "./corrections.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 
 export function backLink() {
   return h("a.button.quiet.wide", { href: href("gates") }, icon("back"), t("car.back"));
@@ -157,7 +157,7 @@ export function carView(text) {
 
 /**
  * The permit of an entry, and its other cars.
- * @param {import("../api/documents.js").Entry} ticket
+ * @param {import("../api/types.js").Entry} ticket
  */
 function permitLine({ plate, permit }) {
   const found = query("search", { text: permit }, JOURNAL_MS).value?.items ?? [];

@@ -8,7 +8,7 @@
 
 import { get } from "../api/client.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 
 const ENTRIES = ["admitted", "entered"];
 const EXITS = ["exited", "unmatched_exit"];

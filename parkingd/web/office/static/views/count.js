@@ -12,7 +12,7 @@ import { button, field, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 
-/** @typedef {import("../api/documents.js").Lot} Lot */
+/** @typedef {import("../api/documents.js").LotFields} Lot */
 
 const UNFOLDED_GROUPS_MAX = 6;
 

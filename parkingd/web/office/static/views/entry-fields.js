@@ -8,7 +8,7 @@ import { addDays, clock, localDate, localMs, translatedDays, zoneName } from "..
 import { t } from "../text/translate.js";
 import { field } from "../widgets/controls.js";
 
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 /** @typedef {import("../app/dom.js").Attributes} Attributes */
 /** @typedef {import("../app/state.js").Values} Values */
 

@@ -8,7 +8,7 @@ import { entryFields, withEdits } from "./entry-fields.js";
 import { exchange, rowOf, showSaved } from "./entry-writes.js";
 import { forOthers, theseToo } from "./other-entries.js";
 
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 /** @typedef {import("../app/state.js").Values} Values */
 
 /**

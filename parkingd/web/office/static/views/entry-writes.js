@@ -7,9 +7,9 @@ import { entriesOf, entriesText, outlookText } from "../text/entries.js";
 import { remarkOf, remarksIn, sentence, translated } from "../text/problems.js";
 import { t } from "../text/translate.js";
 
-/** @typedef {import("../api/documents.js").Entry} Entry */
-/** @typedef {import("../api/documents.js").ListRow} ListRow */
-/** @typedef {import("../api/documents.js").ImportResult} ImportResult */
+/** @typedef {import("../api/types.js").Entry} Entry */
+/** @typedef {import("../api/documents.js").PreviewedPlate} ListRow */
+/** @typedef {import("../api/types.js").ImportResult} ImportResult */
 
 /** This many of the longest rows fit into one request. */
 const BATCH_ROWS = 30;
@@ -110,7 +110,7 @@ export async function sendRows(own, others) {
   return { accepted: 0, skipped: 0, failed: [], ...answers[0], ...{ warnings, remarks } };
 }
 
-/** @param {import("../api/documents.js").FailedRow} failure */
+/** @param {import("../api/documents.js").RowFailure} failure */
 function failureText(failure) {
   return translated(remarkOf(failure)) ?? sentence(failure.reason);
 }
@@ -154,7 +154,7 @@ async function refuseIfChanged(old, seen, isChanged) {
 /**
  * Reports a change, and what it means for the car.
  * @param {string} plate
- * @param {import("../api/documents.js").Change} answer
+ * @param {import("../api/types.js").Change} answer
  * @param {string} more A further sentence.
  */
 export async function showSaved(plate, answer, more) {

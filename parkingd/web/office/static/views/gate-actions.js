@@ -11,7 +11,7 @@ import { actionButton, reasonField } from "../widgets/controls.js";
 import { openDialog } from "../widgets/dialog.js";
 import { banner } from "../widgets/panels.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
 
 /** @param {JournalEvent | undefined} last A car's last passage. */

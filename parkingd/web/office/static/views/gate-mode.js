@@ -23,7 +23,7 @@ import { banner } from "../widgets/panels.js";
 import { endOfDayMs } from "./entry-fields.js";
 import { blocksAt, waitingCars } from "./gate-actions.js";
 
-/** @typedef {import("../api/documents.js").Gate} Gate */
+/** @typedef {import("../api/documents.js").OfficeGate} Gate */
 /** @typedef {import("../app/state.js").Values} Values */
 /** @typedef {Gate["mode"] | "timetable"} Choice `timetable` is the mode `auto` without an end. */
 

@@ -38,8 +38,8 @@ import {
 import { openModeDialog, overrideNote, timetableNote } from "./gate-mode.js";
 import { otherCarNote } from "./other-car.js";
 
-/** @typedef {import("../api/documents.js").Gate} Gate */
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/documents.js").OfficeGate} Gate */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
 
 /** Somebody whose click got no answer reaches another node's page within this time. */
 const OPENED_SHOWN_MS = 120_000;
@@ -68,7 +68,7 @@ function holidayNote() {
 
 /**
  * Who may come in now, if that depends on the time.
- * @param {import("../api/documents.js").Lot} lot
+ * @param {import("../api/documents.js").LotFields} lot
  */
 function admissionNote({ admit, admit_timetable: rows, admit_source: source, admit_until: until }) {
   if (rows.length === 0) return null;

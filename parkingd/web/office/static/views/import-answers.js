@@ -6,7 +6,7 @@ import { lookUp, t } from "../text/translate.js";
 import { choice, field, labelled } from "../widgets/controls.js";
 
 /** @typedef {import("../api/documents.js").ListPreview["header"]} Header */
-/** @typedef {import("../api/documents.js").Question} Question */
+/** @typedef {import("../api/documents.js").ListQuestion} Question */
 /** @typedef {{group: string, replace: boolean, deny: boolean}} Options */
 /**
  * @typedef {object} Word The answer about a cell, a mark or a sheet.

@@ -11,7 +11,7 @@
 import { noAnswers, takeAnswer } from "./import-answers.js";
 
 /** @typedef {import("../api/documents.js").ListPreview["header"]} Header */
-/** @typedef {import("../api/documents.js").Question} Question */
+/** @typedef {import("../api/documents.js").ListQuestion} Question */
 /** @typedef {import("./import-answers.js").Answers} Answers */
 /**
  * @typedef {object} Memory Version 0.8.0 has not stored the optional fields.

@@ -7,7 +7,7 @@ import { choice } from "../widgets/controls.js";
 import { columnName, ENCODINGS, valueText } from "./import-answers.js";
 import { plateList, platesIn } from "./plate-changes.js";
 
-/** @typedef {import("../api/documents.js").Question} Question */
+/** @typedef {import("../api/documents.js").ListQuestion} Question */
 /** @typedef {import("./import-reading.js").Reading} Reading */
 
 /** Matches a cell with a byte that is not ASCII, in a text with one character for each byte. */

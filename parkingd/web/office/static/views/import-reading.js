@@ -5,7 +5,7 @@ import { argumentsOf, noAnswers, takeAnswer } from "./import-answers.js";
 import { answerMarks, answersOf, forget, keyOf, recall, remember } from "./import-memory.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
-/** @typedef {import("../api/documents.js").Question} Question */
+/** @typedef {import("../api/documents.js").ListQuestion} Question */
 
 const FILE_BYTES_MAX = 1024 * 1024;
 

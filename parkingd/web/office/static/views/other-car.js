@@ -11,7 +11,7 @@ const TIME_ERROR_MS = 200;
 
 /**
  * The link of a message is `#gates=1&at=TIME`, with the Unix time of its car in milliseconds.
- * @param {import("../api/documents.js").Gate} gate
+ * @param {import("../api/documents.js").OfficeGate} gate
  */
 export function otherCarNote({ gate, cars }) {
   const at = new Date(Number(new URLSearchParams(location.hash.slice(1)).get("at") ?? Number.NaN));

@@ -10,14 +10,14 @@ import { banner } from "../widgets/panels.js";
 import { rowOf } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 /** @typedef {import("../app/state.js").Values} Values */
 /**
  * @typedef {object} Offer
  * @property {"block" | "end" | "remove"} action
  * @property {Entry[]} own The entries that the dialog is about. They name the holders.
  * @property {number} [sinceMs] When the action takes effect.
- * @property {(tickets: Entry[]) => import("../api/documents.js").ListRow[]} rowsFor Gets the
+ * @property {(tickets: Entry[]) => import("../api/documents.js").PreviewedPlate[]} rowsFor Gets the
  *   holder's tickets of one other plate.
  */
 

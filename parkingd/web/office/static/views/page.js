@@ -25,7 +25,7 @@ import { statusLine } from "./status.js";
 import { unknownClicksView } from "./unknown-clicks.js";
 import { soundButton, waitingText } from "./waiting.js";
 
-/** @typedef {import("../api/documents.js").Session} Session */
+/** @typedef {import("../api/types.js").Session} Session */
 /** @typedef {"gates" | "passages" | "plates" | "week" | "devices"} Tab */
 
 /** @type {[Tab, import("../widgets/icons.js").Icon][]} */

@@ -32,8 +32,8 @@ import { banner, empty, heading, loaded, table } from "../widgets/panels.js";
 import { withCorrections } from "./corrections.js";
 import { plateWithHolder } from "./holders.js";
 
-/** @typedef {import("../api/documents.js").JournalEvent} JournalEvent */
-/** @typedef {import("../api/documents.js").Coverage} Coverage */
+/** @typedef {import("../api/types.js").JournalEvent} JournalEvent */
+/** @typedef {import("../api/types.js").Coverage} Coverage */
 /** @typedef {import("../app/state.js").Values} Values */
 
 /** @type {Record<string, Values>} What each kind asks of `past`. */

@@ -17,7 +17,7 @@ import { table } from "../widgets/panels.js";
 import { without } from "./entry-writes.js";
 
 /** @typedef {import("../api/documents.js").ListPreview} ListPreview */
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 /** @typedef {ListPreview["changes"][number]} Change */
 
 const ROWS_SHOWN = 8;

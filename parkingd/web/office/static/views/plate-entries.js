@@ -25,7 +25,7 @@ import { entryForm, newEntry, openEntryDialog, saveEntry } from "./entry-form.js
 import { entryKey } from "./entry-writes.js";
 import { openRemoveDialog, openRemoveEntryDialog } from "./plate-removal.js";
 
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 /** @typedef {import("../app/state.js").Values} Values */
 
 /** @type {Record<string, string>} The states in which an entry decides. */

@@ -21,7 +21,7 @@ import { exchange, rowOf, sendRows, showSaved } from "./entry-writes.js";
 import { forOthers, removalOffer, theseToo } from "./other-entries.js";
 
 /** @typedef {import("../api/documents.js").ListedPlate} ListedPlate */
-/** @typedef {import("../api/documents.js").Entry} Entry */
+/** @typedef {import("../api/types.js").Entry} Entry */
 
 /**
  * @param {string} plate
@@ -60,7 +60,7 @@ function removeAlone(plate) {
 /**
  * Removes all entries of a plate, together with those of the holder's other plates.
  * @param {string} plate
- * @param {import("../api/documents.js").ListRow[]} others
+ * @param {import("../api/documents.js").PreviewedPlate[]} others
  */
 async function removeWith(plate, others) {
   const entries = entriesOf(...(await get("list", { plate })).items);

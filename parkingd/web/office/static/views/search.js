@@ -13,7 +13,7 @@ import { mayChange, shownPlate } from "../widgets/controls.js";
 import { icon } from "../widgets/icons.js";
 import { empty, loaded } from "../widgets/panels.js";
 
-/** @typedef {import("../api/documents.js").Found} Found */
+/** @typedef {import("../api/documents.js").FoundPlate} Found */
 
 const TYPING_PAUSE_MS = 120;
 let typing = 0;

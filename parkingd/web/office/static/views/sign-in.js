@@ -12,7 +12,7 @@ import { t } from "../text/translate.js";
 import { choice, field, formValues } from "../widgets/controls.js";
 import { banner, loaded } from "../widgets/panels.js";
 
-/** @typedef {import("../api/documents.js").Session} Session */
+/** @typedef {import("../api/types.js").Session} Session */
 /** @typedef {import("../app/dom.js").Child} Child */
 
 const VERBATIM = { required: true, autocapitalize: "none", spellcheck: "false" };

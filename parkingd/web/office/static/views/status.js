@@ -23,7 +23,7 @@ import { banner } from "../widgets/panels.js";
 import { waitingLink } from "./waiting.js";
 
 /** @typedef {import("../api/documents.js").Office} Office */
-/** @typedef {import("../api/documents.js").Warning} Warning */
+/** @typedef {import("../api/documents.js").OfficeWarning} Warning */
 /** @typedef {import("../app/dom.js").Child} Child */
 
 export function statusLine() {
