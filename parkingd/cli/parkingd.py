@@ -23,16 +23,24 @@ from typing import Final
 import zmq
 
 from parkingd import __version__
-from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags
+from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags, start_flags
 from parkingd.cli.text.confirmation import declines
 from parkingd.cli.text.error_text import message
 from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
-from parkingd.cli.text.logs import configure_logging, print_fatal
+from parkingd.cli.text.logs import configure_logging, log_only_json, print_fatal
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.cli.text.streams import replace_closed_streams
 from parkingd.config import Config, load_config
 from parkingd.config.layers import environment_layer
-from parkingd.config.options import BARRIERS, CAMERAS, DEFAULT, FILE_VARIABLE, OPTIONS
+from parkingd.config.loading import log_settings
+from parkingd.config.options import (
+    BARRIERS,
+    CAMERAS,
+    DEFAULT,
+    DEFAULT_LOG_LEVEL,
+    FILE_VARIABLE,
+    OPTIONS,
+)
 from parkingd.core.toml_text import toml_value
 from parkingd.daemon.preflight import check_config
 from parkingd.errors import LocalError, UsageError
@@ -76,6 +84,7 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
     try:
         if arguments and arguments[0] in ("install", "uninstall", "restore"):
             return _run_command(arguments[0], arguments[1:])
+        _start_json_log(arguments)
         given = parse_flags(arguments)
         if given.help:
             return _print(as_text(help_page()))
@@ -104,6 +113,15 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
         return EXIT_INTERRUPTED
     except Exception as error:  # noqa: BLE001 - the outermost frame: a bug ends here, in one line
         return _report_bug(error, config)
+
+
+def _start_json_log(arguments: Sequence[str]) -> None:
+    """Begin the log at once if a start asks for JSON, so that it also has a mistake in the flags or
+    in the settings."""
+    if (given := start_flags(arguments)) is not None:
+        log_format, name = log_settings(given, os.environ, config_file=given.pop("config", None))
+        if log_format == "json":
+            log_only_json(DEFAULT_LOG_LEVEL, name)
 
 
 def _run_command(name: str, words: Sequence[str]) -> int:
@@ -139,7 +157,10 @@ def _warn_of_service(config: Config, *, is_start: bool) -> None:
 
 
 def _run(config: Config) -> int:
-    configure_logging(config.log_level, config.log_format, sys.stderr)
+    if config.log_format == "json":
+        log_only_json(config.log_level, config.name)
+    else:
+        configure_logging(config.log_level, config.log_format, sys.stderr, config.name)
     for warning in config.warnings:
         _log.warning("configuration_warning", extra={"values": {"warning": masked(warning)}})
 
@@ -229,10 +250,8 @@ def _print(text: str) -> int:
 
 
 def _report_error(error: LocalError) -> int:
-    what = " ".join(str(error).split())
-    hint = " ".join(error.hint.split())
-    line = f"parkingd: {what}; {hint}" if hint else f"parkingd: {what}"
-    print_fatal(message(masked(line)))
+    reason, hint = (masked(" ".join(it.split())) for it in (str(error), error.hint))
+    print_fatal(reason, hint)
     return EXIT_USAGE
 
 
@@ -244,7 +263,7 @@ def _report_bug(error: Exception, config: Config | None) -> int:
         sys.stderr.write(trace)
     where = _save_crash_report(trace, config)
     advice = f"please report it with {where}" if where else f"please report it{_DEBUG_ADVICE}"
-    print_fatal(f"parkingd: this is a bug ({type(error).__name__}); {advice}")
+    print_fatal(f"this is a bug ({type(error).__name__})", advice)
     return EXIT_BUG
 
 

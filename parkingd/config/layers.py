@@ -76,13 +76,25 @@ def _is_unknown(variable: str) -> bool:
     return is_ours and variable not in _VARIABLES
 
 
+def unchecked_file(path: str, environ: Mapping[str, str]) -> dict[str, object]:
+    """The content of the TOML file, including unknown keys. Empty for a pipe, which only
+    `file_layer` may read."""
+    if not os.path.isfile(full_path(path, environ.get("HOME"))):
+        return {}
+    return _parsed(path, _text(path, _read(path, environ.get("HOME"))))
+
+
+def _parsed(path: str, text: str) -> dict[str, object]:
+    try:
+        return read_toml(text)
+    except UsageError as error:
+        raise ConfigError(f"file {path} is not TOML: {error}", _correction(text, error)) from error
+
+
 def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object], dict[str, str]]:
     """The settings of the TOML file, and the location of each. Rejects unknown keys."""
     text = _text(path, _read(path, environ.get("HOME")))
-    try:
-        layer = read_toml(text)
-    except UsageError as error:
-        raise ConfigError(f"file {path} is not TOML: {error}", _correction(text, error)) from error
+    layer = _parsed(path, text)
     lines = _key_lines(text)
     places = {
         key: f"file {path}, line {lines[key][0]}" if len(lines[key]) == 1 else f"file {path}"

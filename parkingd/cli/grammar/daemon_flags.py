@@ -100,6 +100,19 @@ def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
     return given
 
 
+def start_flags(arguments: Sequence[str]) -> dict[str, str] | None:
+    """The flags with a value, by key, even if `parse_flags` rejects the command line. None if the
+    command line does not ask for a start."""
+    if not {"-h", *dict(_ACTION_FLAGS)}.isdisjoint(arguments):
+        return None
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument(FILE_FLAG, nargs="?")
+    for option in (it for it in OPTIONS if it.metavar):
+        parser.add_argument(option.flag, dest=option.key, nargs="?")
+    given, _ = parser.parse_known_args(arguments)
+    return {key: value for key, value in vars(given).items() if value is not None}
+
+
 def _reject(parser: FlagParser, arguments: Sequence[str], word: str) -> NoReturn:
     from parkingd.cli.grammar.commands import COMMANDS  # noqa: PLC0415 - slow to load
 

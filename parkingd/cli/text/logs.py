@@ -9,11 +9,13 @@ and its values in ``extra``::
 A record with a ``limit_key`` is rate-limited to one per interval and key; the next record that
 passes reports how many were dropped (``suppressed``). One handler serves the whole process, so
 libraries log in the same format. Tracebacks shrink to one value unless the level is ``debug``.
+After `log_only_json`, whatever else the process prints becomes a record too.
 
 Invariants: one record is one line, whatever untrusted text a value holds (control characters are
 escaped); writing a log line never raises.
 """
 
+import io
 import json
 import logging
 import os
@@ -23,9 +25,10 @@ import traceback
 from collections import OrderedDict
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
-from typing import Final, TextIO
+from typing import Final, TextIO, cast
 
 from parkingd.cli.text.colours import coloured
+from parkingd.cli.text.error_text import message
 from parkingd.cli.text.queued_output import QueuedStream
 from parkingd.system.time_zones import machine_zone
 
@@ -74,17 +77,19 @@ class RateLimit:
         return dropped
 
 
-def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
-    """Send every log record of this process to ``stream``, and nowhere else.
+def configure_logging(
+    level: str, format: str | None, stream: TextIO, node: str | None = None
+) -> logging.Handler:
+    """Send every log record of this process to ``stream``, and nowhere else. Returns the handler.
 
     ``level``: the minimum level of parkingd's own records: debug, info, warning or error. Libraries
     log at warning and above. ``format``: ``text``, ``json``, or None for text on a terminal and
-    JSON elsewhere.
+    JSON elsewhere. ``node``: the name in each line of JSON.
     """
     terminal = stream.isatty()
     traces = level == "debug"
     handler = logging.StreamHandler(stream)
-    formatter: _EventFormatter = _JsonFormatter(traces=traces)
+    formatter: _EventFormatter = _JsonFormatter(node, traces=traces)
     if (format or ("text" if terminal else "json")) == "text":
         formatter = _TextFormatter(colour=terminal and _colour_wanted(), traces=traces)
     formatter.has_priority = is_journal(stream)
@@ -99,6 +104,41 @@ def configure_logging(level: str, format: str | None, stream: TextIO) -> None:
     for library in _QUIET_LIBRARIES:
         logging.getLogger(library).setLevel(logging.WARNING if traces else logging.CRITICAL)
     logging.raiseExceptions = False  # A full disk behind standard error must not cause more output.
+    logging.captureWarnings(True)
+    return handler
+
+
+def log_only_json(level: str, node: str | None) -> None:
+    """Log JSON to standard error, and turn everything else that Python writes to either standard
+    stream into records. Call it again after the streams have been replaced."""
+    stream = sys.stderr.target if isinstance(sys.stderr, _LoggedStream) else sys.stderr
+    handler = configure_logging(level, "json", stream, node)
+    sys.stdout = sys.stderr = cast(TextIO, _LoggedStream(stream, handler))
+
+
+class _LoggedStream(io.TextIOBase):
+    """A text stream that logs each line as the event ``output``."""
+
+    def __init__(self, target: TextIO, handler: logging.Handler) -> None:
+        super().__init__()
+        self.target = target
+        self.handler = handler
+        self._partial_line = ""
+
+    def write(self, text: str) -> int:
+        """Log the lines that are complete."""
+        *lines, self._partial_line = (self._partial_line + text).split("\n")
+        for line in filter(str.strip, lines):
+            self.handler.handle(_record(logging.WARNING, "output", text=line))
+        return len(text)
+
+    def flush(self) -> None:
+        """Also log an incomplete line."""
+        self.write("\n")
+
+    def fileno(self) -> int:
+        """The descriptor of the log."""
+        return self.target.fileno()
 
 
 def is_journal(stream: TextIO) -> bool:
@@ -111,17 +151,24 @@ def is_journal(stream: TextIO) -> bool:
     return os.environ.get("JOURNAL_STREAM") == f"{status.st_dev}:{status.st_ino}"
 
 
-def print_fatal(line: str) -> None:
-    """Write the reason why the process ends to standard error."""
+def print_fatal(reason: str, hint: str) -> None:
+    """Write the reason why the process ends, and its remedy, to standard error."""
+    if isinstance(sys.stderr, _LoggedStream):
+        sys.stderr.handler.handle(_record(logging.ERROR, "fatal", reason=reason, hint=hint))
+        return
     priority = _PRIORITIES["ERROR"] if is_journal(sys.stderr) else ""
-    print(priority + line, file=sys.stderr)
+    line = f"parkingd: {reason}; {hint}" if hint else f"parkingd: {reason}"
+    print(priority + message(line), file=sys.stderr)
 
 
 def _lost_lines_record(count: int) -> logging.LogRecord:
     """The record that reports how many lines were dropped because the reader was blocked."""
-    level = {"levelno": logging.WARNING, "levelname": "WARNING"}
-    fields = {"name": "parkingd", "msg": "lines_lost", "values": {"count": count}}
-    return logging.makeLogRecord(level | fields)
+    return _record(logging.WARNING, "lines_lost", count=count)
+
+
+def _record(level: int, event: str, **values: object) -> logging.LogRecord:
+    fields = {"levelno": level, "levelname": logging.getLevelName(level), "name": "parkingd"}
+    return logging.makeLogRecord(fields | {"msg": event, "values": values})
 
 
 def _colour_wanted() -> bool:
@@ -193,7 +240,11 @@ class _TextFormatter(_EventFormatter):
 
 
 class _JsonFormatter(_EventFormatter):
-    """One JSON object: ts (RFC 3339, UTC), level, event, then the values."""
+    """One JSON object: ts (RFC 3339, UTC), level, node, event, then the values."""
+
+    def __init__(self, node: str | None, *, traces: bool) -> None:
+        super().__init__(traces=traces)
+        self._node = node
 
     def formatMessage(self, record: logging.LogRecord) -> str:
         """The record as one line of ASCII."""
@@ -201,6 +252,7 @@ class _JsonFormatter(_EventFormatter):
         head: dict[str, object] = {
             "ts": f"{at:%Y-%m-%dT%H:%M:%S}.{at.microsecond // 1000:03}Z",
             "level": record.levelname.lower(),
+            "node": self._node,
             "event": record.getMessage(),
         }
         values = {str(key): value for key, value in self.values(record).items() if key not in head}

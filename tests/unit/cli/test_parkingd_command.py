@@ -357,14 +357,20 @@ class Terminal(io.StringIO):
 
 def test_a_log_line_is_json_without_a_terminal():
     stream = io.StringIO()
-    configure_logging("info", None, stream)
+    configure_logging("info", None, stream, "joe")
     log = logging.getLogger("parkingd.gates")
     log.info("gate_claimed", extra={"values": {"gate": 3, "owner": "gary", "level": "x"}})
     log.debug("too_small")
     (line,) = stream.getvalue().splitlines()
     said = json.loads(line)
     assert said.pop("ts").endswith("Z")
-    assert said == {"level": "info", "event": "gate_claimed", "gate": 3, "owner": "gary"}
+    assert said == {
+        "level": "info",
+        "node": "joe",
+        "event": "gate_claimed",
+        "gate": 3,
+        "owner": "gary",
+    }
 
 
 def test_a_log_line_is_text_on_a_terminal_with_colour_unless_unwanted(

@@ -85,9 +85,8 @@ class WarningMonitor:
                 if is_due and logged.isdisjoint((warning.kind.code, warning.text)):
                     level = Level.INFO if is_notice else Level.WARNING
                     values = warning.values | {"note": ""}  # A person's note may have a plate.
-                    shared.outbox.notice(
-                        level, warning.kind.code, reason=warning.kind.of(**values).text
-                    )
+                    text = warning.kind.of(**values).text
+                    shared.outbox.notice(level, warning.kind.code, reason=text, **_member(warning))
             self._warnings[key] = (warning, now.mono_ms)
         for seen, (warning, seen_ms) in list(self._warnings.items()):
             if now.mono_ms - seen_ms >= WARNING_DEBOUNCE_MS:
@@ -111,3 +110,9 @@ class WarningMonitor:
             elif before.get(row.gate):
                 served = (("owner", row.owner), ("epoch", row.epoch))
                 journal.note("gate_served", now, gate=row.gate, detail=served)
+
+
+def _member(warning: NodeWarning) -> dict[str, str]:
+    """The field ``member`` for the log, if the warning is about one."""
+    is_about_member = warning.kind.topic == "members" and "name" in warning.values
+    return {"member": str(warning.values["name"])} if is_about_member else {}
