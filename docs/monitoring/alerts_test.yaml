@@ -88,6 +88,58 @@ tests:
             exp_annotations:
               summary: No node of lot answers Prometheus
               description: All nodes are down or unreachable. This alert resolves automatically after a day.
+  - name: an observer that has lost the other nodes does not hide their death
+    interval: 15s
+    input_series:
+      - series: parkingd_ready{job="lot", instance="hq"}
+        values: 1x40
+      - series: parkingd_observer{job="lot", instance="hq"}
+        values: 1x40
+      - series: parkingd_degraded{job="lot", instance="hq", reason="gates"}
+        values: 0x20 1x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: CarParkGone
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: CarParkGone
+        exp_alerts:
+          - exp_labels: {severity: critical, job: lot}
+            exp_annotations:
+              summary: No node of lot answers Prometheus
+              description: All nodes are down or unreachable. This alert resolves automatically after a day.
+  - name: a partition is one fault, and a dead member beside it is another
+    interval: 15s
+    input_series:
+      - series: parkingd_build_info{job="lot", instance="10.0.0.1:9744", node="gary"}
+        values: 1x20
+      - series: parkingd_build_info{job="lot", instance="10.0.0.2:9744", node="joe"}
+        values: 1x20
+      - series: parkingd_build_info{job="other", instance="10.0.1.1:9744", node="ann"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="10.0.0.1:9744", code="member_missing", severity="warning", subject="joe", notifies="true"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="10.0.0.2:9744", code="member_missing", severity="warning", subject="gary", notifies="true"}
+        values: 1x20
+      - series: parkingd_warning{job="lot", instance="10.0.0.2:9744", code="member_missing", severity="warning", subject="ann", notifies="true"}
+        values: _x8 1x12
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: CarParkFault
+        exp_alerts:
+          - &partition
+            exp_labels: {severity: none, urgency: warning, job: lot, code: partition}
+            exp_annotations:
+              summary: lot reports partition
+              description: Nodes that run cannot reach each other, and may admit too many cars. Check the network between them.
+      - eval_time: 4m
+        alertname: CarParkFault
+        exp_alerts:
+          - *partition
+          - exp_labels: {severity: none, urgency: warning, job: lot, code: member_missing, subject: ann}
+            exp_annotations:
+              summary: lot reports member_missing for ann
+              description: "`parkingd-ctl status` on 10.0.0.2:9744 says what is wrong, and what to do."
   - name: a gate with two owners
     interval: 15s
     input_series:

@@ -209,6 +209,7 @@ def _health(scrape: MetricsInput) -> Iterator[Metric]:
     is_ready = not any(check.problem for check in ready_checks(scrape.daemon, status))
     yield _gauge("ready", "1 if /readyz reports ready.", is_ready)
     yield _gauge("synced", "1 if no event is known to be missing here.", status.synced)
+    yield _gauge("observer", "1 if this node is an observer.", scrape.members[0].is_observer)
     has_past = status.past is not None and status.past.complete
     yield _gauge("past_complete", "1 if this node has copied the past of the others.", has_past)
     holding = degradations(status)

@@ -1,5 +1,7 @@
 """Checks the metrics, the alerting rules and their tests with promtool."""
 
+import json
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -7,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from parkingd.carpark.api.commands import AskToEnter
-from parkingd.web.ops.metrics import exposition
+from parkingd.web.ops.metrics import exposition, families
 from tests import ROOT
 from tests.support.ops_stage import OpsOnStage
 from tests.support.polling import TIMEOUT_S
@@ -66,12 +68,37 @@ def test_the_alerts_fire_when_they_should_and_only_then() -> None:
     assert "SUCCESS" in promtool("test", "rules", MONITORING / "alerts_test.yaml")
 
 
+def test_a_partition_of_real_nodes_is_one_alert_on_the_recommended_route(tmp_path: Path) -> None:
+    stage, series = Stage(), []
+    boxes = stage.found(*"abcde")
+    stage.partition("a", "b")
+    stage.pass_ms(15_000)
+    for box in boxes:
+        with OpsOnStage(box) as ops:
+            samples = [it for family in families(ops.scrape()) for it in family.samples]
+        for it in samples:
+            labels = it.labels | {"job": "lot", "instance": f"{box.address.host}:9744"}
+            pairs = ",".join(f'{key}="{value}"' for key, value in labels.items())
+            series.append({"series": f"{it.name}{{{pairs}}}", "values": f"{it.value:f}x5"})
+    page = (ROOT / "docs/operate/monitoring.md").read_text()
+    (matcher,) = re.findall(r"matchers: \['(.*)'\]", page)
+    check = {
+        "expr": f'count by (code) (ALERTS{{alertstate="firing", {matcher}}})',
+        "eval_time": "5m",
+        "exp_samples": [{"labels": '{code="partition"}', "value": 1}],
+    }
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": [check]}
+    file = tmp_path / "test.yaml"
+    file.write_text(json.dumps({"rule_files": [str(MONITORING / "alerts.yaml")], "tests": [test]}))
+    assert "SUCCESS" in promtool("test", "rules", file)
+
+
 @pytest.mark.parametrize(
     ("right", "wrong", "alert"),
     [
         ("(parkingd_gate_owned) > 1", "(parkingd_gate_owned) > 2", "GateDoubleOwned"),
         ('(parkingd_degraded{reason="gates"}) == 1', "(parkingd_ready) == 1", "GateUnowned"),
-        ("unless on (namespace, job) parkingd_ready", "unless on (namespace, job) up", "Gone"),
+        ("unless on (namespace, job) (parkingd_ready", "unless on (namespace, job) (up", "Gone"),
     ],
 )
 def test_the_tests_of_the_alerts_can_fail(

@@ -6,9 +6,11 @@ groups:
   - name: parkingd
     rules:
       - alert: CarParkGone
+        # An observer counts only while it hears the owners of the gates.
         expr: >-
           group by (namespace, job) (last_over_time(parkingd_ready[1d]))
-          unless on (namespace, job) parkingd_ready
+          unless on (namespace, job) (parkingd_ready unless (
+          parkingd_observer == 1 and on (namespace, job, instance) parkingd_degraded{reason="gates"} == 1))
         for: 2m
         labels:
           severity: critical
@@ -259,8 +261,13 @@ groups:
       - alert: CarParkFault
         # One alert for each fault that is worth a call. The severity keeps it out of the routes
         # that select by severity, because the other alerts report the same faults there.
+        # Missing members that answer Prometheus are one fault, with the code `partition`.
         expr: >-
-          max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"} unless parkingd_warning_deferred)
+          max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"} unless parkingd_warning_deferred
+          unless (parkingd_warning{code="member_missing"} and on (namespace, job, subject) label_replace(parkingd_build_info, "subject", "$1", "node", "(.+)")))
+          or label_replace(max by (namespace, job, severity)
+          (parkingd_warning{code="member_missing"} and on (namespace, job, subject) label_replace(parkingd_build_info, "subject", "$1", "node", "(.+)")),
+          "code", "partition", "", "")
         for: 1m
         labels:
           severity: none
@@ -268,9 +275,13 @@ groups:
         annotations:
           summary: "{{ $labels.job }} reports {{ $labels.code }}{{ with $labels.subject }} for {{ . }}{{ end }}"
           description: >-
+            {{ if eq $labels.code "partition" -}}
+            Nodes that run cannot reach each other, and may admit too many cars. Check the network between them.
+            {{- else -}}
             `parkingd-ctl status` on
             {{ with printf "parkingd_warning{namespace=%q,job=%q,code=%q,subject=%q}" $labels.namespace $labels.job $labels.code $labels.subject | query -}}
             {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }} says what is wrong, and what to do.
+            {{- end }}
       - alert: NodeWarning
         # Every warning that notifies, unless an alert above reports it. Keep this rule the last one.
         expr: >-
