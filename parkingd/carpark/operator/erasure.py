@@ -60,12 +60,14 @@ def with_journal(command: ForgetPlate, lines: Sequence[Occurrence] | None) -> Fo
 
 def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome:
     """Erase the plate, and report what was found and what is retained. A car that is inside must
-    leave first. A plate that this node lacks is erased too, because a member may have it."""
+    leave first. A plate that this node lacks is erased too, because a member may have it. A
+    node's name is refused, unless it is exactly a plate about which something is recorded."""
     text = command.plate
     plate = normalise_plate(text)
-    if plate is None:
-        return invalid_plate(text)
     state = shared.replica.state
+    is_member = any(join.name == text for join in state.metadata.names.values())
+    if plate is None:
+        return _member_instead(text, None) if is_member else invalid_plate(text)
     stays = state.stays
     listed = [entry.plate for view in state.plate_list.views(plate) for entry in view.stored]
     others = (
@@ -75,10 +77,12 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         *listed,
     )
     keys = [key for key in dict.fromkeys((plate, *others)) if may_be_same_car(key, plate)]
+    found = _findings(state, keys, len(listed), command.lines)
+    if is_member and not (text == plate and found):
+        return _member_instead(text, plate)
     if any(map(stays.visible, keys)):
         hint = f"`parkingd-ctl exit {plate} GATE` if it has left; then retry"
         return Failure(ErrorCode.STILL_INSIDE, f"{plate} is inside and must leave first", hint)
-    found = _findings(state, keys, len(listed), command.lines)
     dots = []
     now_ms = shared.event_time_ms(now)
     of_holders = _holders_warnings(state.plate_list, listed, now_ms)
@@ -102,6 +106,13 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
         what += f"; {', '.join(away)} will erase it after reconnecting"
         warnings.append(WARNING_AWAY)
     return Change((), tuple(dots), tuple(warnings), what)
+
+
+def _member_instead(name: str, plate: str | None) -> Failure:
+    hint = f"`parkingd-ctl members forget {name}` removes that node"
+    if plate not in (None, name):
+        hint += f"; to erase a plate, write it as {plate}"
+    return Failure(ErrorCode.USAGE, f"{name} is the name of a node, so nothing was erased", hint)
 
 
 def _holders_warnings(plates: PlateList, erased: list[str], now_ms: int) -> list[str]:

@@ -573,3 +573,22 @@ def test_the_node_that_gets_forget_hashes_no_other_plate(monkeypatch: pytest.Mon
     stays = a.node.state.stays
     assert set(stays.plates()) == {erased_key("KA314"), "HD1"}
     assert "KA314" not in repr((stays.requests, stays.plates_being_erased))
+
+
+@pytest.mark.parametrize("name", ["n6", "N6", "lane.1"])
+def test_the_name_of_a_node_erases_nothing_and_points_to_members_forget(stage: Stage, name: str):
+    a, member = stage.found("a", name)
+    member.stop()
+    refusal = a.ask(ForgetPlate(name, 0), Failure)
+    assert f"`parkingd-ctl members forget {name}`" in refusal.hint
+    assert not a.node.state.stays.erased
+
+
+@pytest.mark.parametrize("name", ["n6", "N6"])
+def test_a_plate_that_is_spelt_like_a_node_is_erased_under_its_key(stage: Stage, name: str):
+    a, _ = stage.found("a", name)
+    a.track("N6")
+    a.exit("N6")
+    if name != "N6":
+        assert a.ask(ForgetPlate(name, 2), Failure).hint.endswith("write it as N6")
+    assert "N6 is forgotten" in a.ask(ForgetPlate("N6", 2), Change).what
