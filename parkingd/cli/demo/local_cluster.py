@@ -170,19 +170,32 @@ class LocalCluster:
             process.wait()
             del process  # Its finalizer must also run inside the block.
 
-    def stop(self) -> None:
-        """Send SIGINT to every daemon. Raises Unexpected unless all exit with status 0."""
-        for process in self.processes.values():
+    def freeze(self, name: str) -> None:
+        """Suspend the daemon with SIGSTOP. Its connections stay open, and nothing responds."""
+        process = self.processes[name]
+        process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    def resume(self, name: str) -> None:
+        """Let a frozen daemon continue."""
+        self.processes[name].send_signal(signal.SIGCONT)
+
+    def stop(self, *names: str) -> None:
+        """Stop these daemons cleanly with SIGINT, by default all, even frozen ones. Raises
+        Unexpected unless they exit with status 0."""
+        stopping = {name: self.processes[name] for name in names or self.processes}
+        for name, process in stopping.items():
             process.send_signal(signal.SIGINT)
+            self.resume(name)
         until_s = time.monotonic() + STOP_S_MAX
-        for name, process in self.processes.items():
+        for name, process in stopping.items():
             try:
                 status = process.wait(max(0.0, until_s - time.monotonic()))
             except subprocess.TimeoutExpired:
                 raise Unexpected(f"{name} did not stop within {STOP_S_MAX:g} s") from None
             if status != 0:
                 raise Unexpected(f"{name} stopped with exit status {status}{self.tail(name)}")
-        self.processes.clear()
+            del self.processes[name]
 
     def tail(self, name: str) -> str:
         """The last lines of a daemon's log, indented, for a message."""

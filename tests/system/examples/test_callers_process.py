@@ -55,6 +55,25 @@ def test_a_cluster_with_a_killed_and_a_running_node_leaves_nothing() -> None:
     """)
 
 
+def test_a_cluster_freezes_resumes_and_stops_single_nodes_and_leaves_nothing() -> None:
+    assert_leaves_nothing("""
+        import parkingd
+
+        with LocalCluster(["--host", "127.0.0.1"]) as cluster:
+            cluster.start(["larry", "gary"])
+            with parkingd.connect(control=f"ipc://{cluster.socket('larry')}") as park:
+                assert park.wait("members=2", "synced").met
+                steps = {"dead": cluster.freeze, "alive": cluster.resume, "left": cluster.stop}
+                for result, step in steps.items():
+                    step("gary")
+                    until(lambda: park.members().items[1].state == result, result)
+            cluster.freeze("larry")
+            cluster.stop()
+            cluster.start(["gary"])
+            cluster.freeze("gary")
+    """)
+
+
 def test_a_cluster_whose_start_fails_leaves_nothing() -> None:
     assert_leaves_nothing("""
         with suppress(Unexpected), LocalCluster() as cluster:
