@@ -203,7 +203,7 @@ class Settings:
         except OSError as error:
             what = f"is neither an invitation nor a readable file: {error.strerror}"
             hint = "give the complete output of `parkingd-ctl invite`"
-            if is_ip_address(host_and_port(text)[0]):
+            if "/" not in text:
                 hint += "; an address is given with --peer HOST:PORT"
             raise self._values[key].invalid(what, hint) from error
         return read_invitation(content.decode(encoding_of(content), errors="replace"))

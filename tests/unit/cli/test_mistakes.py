@@ -29,6 +29,7 @@ INVITATION = str(Invitation("default", (), SECRET, 2**40))
         ("-c x", "did you mean --config?"),
         ("\u2014name a", "changed the dashes"),
         ("--join 10.0.0.2", "--peer HOST:PORT"),
+        ("--join lane-1.lan:7744", "--peer HOST:PORT"),
     ],
 )
 def test_a_mistake_with_the_daemon_gets_a_hint(
