@@ -47,9 +47,9 @@ def kustomize(path: str, *components: str) -> list[Manifest]:
     return [found for found in yaml.safe_load_all(made) if found]
 
 
-def helm(*flags: str, values: str = "") -> list[Manifest]:
+def helm(*flags: str, values: str = "", chart: Path = CHART) -> list[Manifest]:
     """The output of `helm template`. ``values``: the text of a values file."""
-    words = ["helm", "template", "parkingd", str(CHART), "--namespace=parking", "--values=-"]
+    words = ["helm", "template", "parkingd", str(chart), "--namespace=parking", "--values=-"]
     made = _run([*words, *flags], stdin=values)
     return [found for found in yaml.safe_load_all(made) if found]
 

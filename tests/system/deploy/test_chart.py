@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import tomllib
 from pathlib import Path
 from typing import Any
@@ -59,6 +60,21 @@ def test_an_invalid_value_is_refused_by_name(flag: str, said: str) -> None:
     message = helm_refusal("--set", f"cookie.existingSecret={SECRET}", "--set", flag)
     assert "schema" in message
     assert said in message
+
+
+@pytest.mark.parametrize("is_enabled", [True, False])
+def test_the_chart_works_as_a_dependency_with_a_condition(tmp_path: Path, is_enabled: bool) -> None:
+    shutil.copytree(CHART, tmp_path / "charts/parkingd")
+    dependency = {"name": "parkingd", "version": ">=0.0.0-0", "condition": "parkingd.enabled"}
+    parent = {"apiVersion": "v2", "name": "site", "version": "1.0.0", "dependencies": [dependency]}
+    (tmp_path / "Chart.yaml").write_text(json.dumps(parent))
+    values = {"enabled": is_enabled, "cookie": {"existingSecret": SECRET}}
+    manifests = helm(values=json.dumps({"parkingd": values}), chart=tmp_path)
+    assert manifests == (SOURCES["chart"]() if is_enabled else [])
+
+
+def test_an_observer_is_a_setting_like_any_other(tmp_path: Path) -> None:
+    assert configuration(helm_set(config={"observer": True}), tmp_path).observer
 
 
 def test_a_name_too_long_for_the_control_socket_path_is_refused() -> None:
