@@ -30,6 +30,7 @@ BASE_VARIABLE: Final = "PARKINGD_TEST_BASE"
 BASE_TAG: Final = "parkingd-test-base"
 IMAGE_TAG: Final = "parkingd-test"
 
+NO_NETWORK: Final = ("--bridge=none", "--iptables=false", "--ip6tables=false", "--ip-forward=false")
 ENGINE_START_S: Final = 30.0
 FOLDER_SIZE: Final = "4g"
 """The memory limit of the engine's storage; a base and two images take 1 GB."""
@@ -74,34 +75,35 @@ def _answers(host: str | None) -> bool:
 class Engine:
     """Runs `docker`. Raises AssertionError when a required command fails."""
 
-    def __init__(self, folder: Path) -> None:
-        """``folder``: an empty folder for a private engine, if one is needed."""
+    def __init__(self, folder: Path, namespace: str | None = None) -> None:
+        """``folder``: an empty folder for a private engine, if one is needed. ``namespace``: a
+        network namespace, in which a private engine has its usual bridge and packet filter."""
         self._folder = folder
         self._daemon: subprocess.Popen[bytes] | None = None
-        self._environ = dict(os.environ)
+        self.environ = dict(os.environ)
         # BuildKit is a separate program that may be missing.
-        self._environ["DOCKER_BUILDKIT"] = "0"
-        if not _answers(os.environ.get("DOCKER_HOST")):
-            self._start()
+        self.environ["DOCKER_BUILDKIT"] = "0"
+        if namespace or not _answers(os.environ.get("DOCKER_HOST")):
+            self._start(namespace)
 
-    def _start(self) -> None:
+    def _start(self, namespace: str | None) -> None:
+        enter = ["nsenter", f"--net=/run/netns/{namespace}"] if namespace else []
+        own_names = [f"--containerd-namespace={namespace}"]
         folder = self._folder
         tmpfs = ["mount", "-t", "tmpfs", "-o", f"mode=0700,size={FOLDER_SIZE}", "tmpfs"]
         subprocess.run([*tmpfs, str(folder)], check=True)
         host = f"unix://{folder}/docker.sock"
-        self._environ["DOCKER_HOST"] = host
+        self.environ["DOCKER_HOST"] = host
         with (folder / "dockerd.log").open("wb") as log:
             self._daemon = subprocess.Popen(
                 [
+                    *enter,
                     "dockerd",
                     f"--host={host}",
                     f"--data-root={folder}/data",
                     f"--exec-root={folder}/exec",
                     f"--pidfile={folder}/dockerd.pid",
-                    "--bridge=none",
-                    "--iptables=false",
-                    "--ip6tables=false",
-                    "--ip-forward=false",
+                    *(own_names if namespace else NO_NETWORK),
                 ],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
@@ -131,7 +133,7 @@ class Engine:
         """Run a command that may fail."""
         return subprocess.run(
             ["docker", *map(str, words)],
-            env=self._environ,
+            env=self.environ,
             input=stdin,
             stdin=subprocess.DEVNULL if stdin is None else None,
             capture_output=True,

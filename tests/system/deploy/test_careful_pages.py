@@ -51,7 +51,7 @@ class Reader:
             (self.clone / name).write_text(f"the old {name}")
         for file in self.files():
             file.chmod(0o600)
-        for program in ("kubectl", "minikube", "helm", "docker", "git"):
+        for program in ("kubectl", "minikube", "helm", "docker", "git", "sleep"):
             (home / program).write_text(STAND_IN)
             (home / program).chmod(0o755)
 

@@ -49,8 +49,8 @@ LOOK, RESTART, UPGRADE, SCALE, BACKUP, LOSE_VOLUME, TAKE_AWAY, DRAIN, LOSE_POD =
         "Take it all away and keep the cars", "Take a machine out of service", "Lose a pod",
     )
 ]  # fmt: skip
-HELM_UPGRADE, HELM_SCALE, UNINSTALL = WITH_HELM = [
-    ("helm.md", heading) for heading in ("Upgrade", "Scale", "Uninstall")
+HELM_UPGRADE, HELM_SCALE, NEW_COOKIE, UNINSTALL = WITH_HELM = [
+    ("helm.md", heading) for heading in ("Upgrade", "Scale", "Change the cookie", "Uninstall")
 ]
 SAVE, SAVE_BY_FILE, RESTORE, UNDO, DELETE_OLD, EXPORT, IMPORT = range(7)
 """The blocks of BACKUP."""
@@ -303,8 +303,22 @@ class Operations(Procedures):
     def _helm_4(self) -> None:
         """On the volumes that kustomize has left."""
         self._helm("helm4")
+        self._change_the_cookie()
         self._restore_five_pods()
         self._uninstall()
+
+    def _change_the_cookie(self) -> None:
+        """No pod that returns claims a gate before it has met `parkingd-0`."""
+        read = ("cat", "/etc/parkingd-cookie/cookie")
+        old = self._exec(*read)
+        self._manual.follow(NEW_COOKIE, 0, ("--set replicaCount=3", "--set replicaCount=5"))
+        self._holds(5, self._load.inside | self._cars)
+        assert self._exec(*read) != old
+        for number in range(1, 5):
+            log = self._cluster.kubectl("-n", "parking", "logs", f"parkingd-{number}")
+            before, met, _ = log.partition('"event": "member_found", "member": "parkingd-0"')
+            assert met, log
+            assert "gate_claimed" not in before, log
 
     def _restore_five_pods(self) -> None:
         """The number of pods survives a restore that has stopped half-way."""
