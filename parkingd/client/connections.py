@@ -1,10 +1,7 @@
-"""The connection pool for one daemon, and the retry policy.
+"""The connection pool of the Python interface.
 
 Connections are opened on demand and reused. A request has exclusive use of its connection, so the
-pool is thread-safe.
-
-While the daemon is restarting, overloaded or unable to write to its disk, a request is retried with
-backoff until its timeout. Every retry of a write has the same request id, so it is idempotent.
+pool is thread-safe. A request that fails is repeated by the rule of `control.retries`.
 
 A program may also retry a request itself, after an exception. If the first attempt was long ago,
 the request is recorded with the time of that attempt.
@@ -15,11 +12,11 @@ that; every error is raised as `Refused` or `NoAnswer`.
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial
 from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
@@ -28,28 +25,19 @@ from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
     ControlClient,
+    Endpoint,
     timed_out,
 )
+from parkingd.client.control.retries import SAID, TRANSIENT, Retries, decided
+from parkingd.client.control.target import ONE_ADDRESS
 from parkingd.client.errors import Error, NoAnswer, Refused
-from parkingd.client.operations.conventions import SAID, UNCERTAIN, may_have
+from parkingd.client.operations.conventions import may_have
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import await_end
 
 CODE_CLOSED: Final = "closed"
-
-_TRANSIENT: Final = frozenset(
-    {
-        CODE_NO_DAEMON,
-        CODE_DAEMON_STOPPED,
-        *SAID,
-        "draining",
-        "overloaded",
-        *UNDECIDED,
-    }
-)
-"""The codes of transient errors, after which a request is retried."""
 
 _UNANSWERED: Final = frozenset(
     {
@@ -58,7 +46,7 @@ _UNANSWERED: Final = frozenset(
         CODE_PROTOCOL_VERSION,
         CODE_TIMED_OUT,
         "not_answered",
-        *_TRANSIENT,
+        *TRANSIENT,
     }
 )
 """The codes of `NoAnswer`. Every other code belongs to `Refused`."""
@@ -74,18 +62,14 @@ UNANSWERED_MAX: Final = 1_000
 """The number of unanswered requests whose first attempt is remembered. The oldest are evicted, and
 their next retry counts as a first attempt."""
 
-PAUSE_S_MIN: Final = 0.05
-PAUSE_S_MAX: Final = 0.5
-"""The bounds of the exponential backoff between attempts."""
-
 
 class Connections:
-    """A pool of connections to one control socket."""
+    """A pool of connections to one endpoint."""
 
-    def __init__(self, socket: Path, choice: Choice | None = None) -> None:
+    def __init__(self, endpoint: Endpoint, choice: Choice | None = None) -> None:
         self.choice = choice
         """Set if the daemon was chosen among several."""
-        self._socket = socket
+        self._endpoint = endpoint
         self._idle: list[ControlClient] = []
         self._lock = threading.Lock()
         self._first: dict[bytes, int] = {}
@@ -94,11 +78,13 @@ class Connections:
 
     @property
     def name(self) -> str:
-        """The name of the daemon."""
-        return self._socket.stem
+        """The name of the daemon, or the address in use."""
+        return self._endpoint.stem if isinstance(self._endpoint, Path) else self._endpoint.name
 
     def require_name(self, call: str) -> None:
         """Raise NoAnswer if the program has left the choice among several nodes to `connect`."""
+        if not isinstance(self._endpoint, Path) and self._endpoint.has_several:
+            raise NoAnswer("usage", f"{call} concerns one node", ONE_ADDRESS)
         if self.choice:
             names = ", ".join(it.name for it in self.choice.among)
             reason = f"{call} concerns one node, and several run here: {names}"
@@ -106,7 +92,8 @@ class Connections:
 
     def await_end(self) -> None:
         """After `leave`, wait up to a few seconds for the daemon's process to exit."""
-        await_end(self._socket)
+        if isinstance(self._endpoint, Path):
+            await_end(self._endpoint)
 
     def take(self, timeout_s: float) -> ControlClient:
         """Check out a connection for exclusive use."""
@@ -118,7 +105,7 @@ class Connections:
                 if client.is_usable():
                     return client
                 client.close()
-        return ControlClient.connect(self._socket, timeout_s)
+        return ControlClient.connect(self._endpoint, timeout_s)
 
     def give_back(self, client: ControlClient) -> None:
         """Return a connection to the pool."""
@@ -157,8 +144,7 @@ class Connections:
         until_s = time.monotonic() + timeout_s - waited_s
         request = args.get("request", b"")
         first_ms = self._first_ms(request, boot_ms() - round(waited_s * 1_000))
-        pause_s = PAUSE_S_MIN
-        doubt = ""
+        retries = Retries(until_s, lambda: not self.is_closed and is_wanted())
 
         def take(items: list[Document]) -> None:
             nonlocal once
@@ -167,28 +153,27 @@ class Connections:
             take_items(items)
 
         while True:
+            client = None
             try:
-                answer = self._ask_once(
-                    verb, args, until_s, is_wanted, first_ms, take if take_items else None
-                )
+                left_s = until_s - time.monotonic()
+                if not is_wanted() or (left_s <= 0 and verb != "wait"):  # 0 s check once.
+                    raise timed_out(self.name)
+                client = self.take(left_s)
+                client.is_wanted = lambda: not self.is_closed and is_wanted()
+                with self._using(client):
+                    left_s = until_s - time.monotonic()
+                    answer = client.call(verb, args, left_s, first_ms, take if take_items else None)
+                decided(answer)
             except LocalError as error:
                 raise senseless(error) from None
             except Error as error:
-                failure = error
+                if not retries.pause_after(error, client, () if once else TRANSIENT):
+                    doubt = may_have(verb) if retries.doubt else ""
+                    failure = closed() if self.is_closed else error
+                    raise error_of(failure, args.get("request"), doubt) from None
             else:
                 self._first.pop(request, None)
                 return answer
-            if failure.code in UNCERTAIN or (verb == "enter" and failure.code in UNDECIDED):
-                doubt = may_have(verb)
-            if self.is_closed:
-                failure = closed()
-            is_late = time.monotonic() + pause_s >= until_s
-            may_retry = not once and failure.code in _TRANSIENT and not is_late and is_wanted()
-            if may_retry:
-                time.sleep(pause_s)
-            if not may_retry or time.monotonic() >= until_s:  # A busy machine sleeps longer.
-                raise error_of(failure, args.get("request"), doubt)
-            pause_s = min(2 * pause_s, PAUSE_S_MAX)
 
     def _first_ms(self, request: bytes, began_ms: int) -> int:
         """The time of this program's first attempt at this request, by `clock.boot_ms`."""
@@ -199,23 +184,12 @@ class Connections:
                 del self._first[next(iter(self._first))]
             return self._first.setdefault(request, began_ms)
 
-    def _ask_once(
-        self,
-        verb: str,
-        args: dict[str, Any],
-        until_s: float,
-        is_wanted: Callable[[], bool],
-        first_ms: int,
-        take_items: Callable[[list[Document]], None] | None,
-    ) -> Document:
-        left_s = until_s - time.monotonic()
-        if not is_wanted() or (left_s <= 0 and verb != "wait"):  # A wait of 0 s checks once.
-            raise timed_out(self.name)
-        client = self.take(left_s)
-        client.is_wanted = lambda: not self.is_closed and is_wanted()
+    @contextmanager
+    def _using(self, client: ControlClient) -> Iterator[None]:
+        """Return the connection to the pool, unless a late reply may still arrive on it."""
         is_idle = False
         try:
-            answer = client.call(verb, args, until_s - time.monotonic(), first_ms, take_items)
+            yield
             is_idle = True
         except Error as error:
             is_idle = error.node is not None
@@ -224,18 +198,7 @@ class Connections:
             if is_idle:
                 self.give_back(client)
             else:
-                client.close()  # A late reply may still arrive on this connection.
-        _require_decision(answer)
-        return answer
-
-
-def _require_decision(answer: Document) -> None:
-    """Treat a denial that only means "no node decided in time" as an error."""
-    if answer["kind"] != "Decision" or WARNING_UNKNOWN_MODE in answer["warnings"]:
-        return
-    if answer["reason"] in (*UNDECIDED, Denial.DRAINING):
-        reason = "no node has decided whether this car may come in"
-        raise Error(answer["reason"], reason, answer["hint"], answer["node"])
+                client.close()
 
 
 def closed() -> Error:

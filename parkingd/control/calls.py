@@ -95,6 +95,22 @@ class NodeCalls:
         finally:
             call.abandon()
 
+    async def pages(self, request: Request, arrival: Arrival) -> list[Reply]:
+        """Send a request that has its own id and times, and return the pages of its reply."""
+        arrived: asyncio.Queue[Reply | Error] = asyncio.Queue()
+        call = _Call(self.server, arrived.put_nowait, arrival)
+        pages: list[Reply] = []
+        request = request._replace(args=self._completed(request.verb, request.args))
+        try:
+            call.submit(request, request.deadline_ms / 1_000 + GRACE_S)
+            while isinstance(page := await arrived.get(), Reply):
+                pages.append(page)
+                if page.last:
+                    return pages
+            raise page
+        finally:
+            call.abandon()
+
     def call_from_thread(
         self,
         verb: str,
@@ -134,7 +150,7 @@ class NodeCalls:
         self.server.submit_own(caller, command, boot_ms() + deadline_ms)
         return await results.get()
 
-    def _completed(self, verb: str, args: dict[str, Any]) -> dict[str, Any]:
+    def _completed(self, verb: str, args: dict[Any, Any]) -> dict[Any, Any]:
         if "request" not in args and VERBS[verb].takes_key:
             args = {**args, "request": os.urandom(REQUEST_ID_BYTES)}
         return {**args, ACTOR: self.by} if self.by and VERBS[verb].has_author else args
@@ -155,10 +171,7 @@ class _Call:
 
     def start(self, verb: str, args: dict[Any, Any], timeout_s: float | None) -> None:
         """Submit the request, with the times that `ControlClient.call` would give it."""
-        server, arrival = self._server, self._arrival
-        if server.is_closed:
-            self._put(daemon_stopped(server.node))
-            return
+        arrival = self._arrival
         timeout_s = timeout_s or LONGER_TIMEOUTS_S.get(verb, ANSWER_S)
         if isinstance(wait_s := args.get("wait"), int):
             timeout_s += max(0, min(wait_s, JOURNAL_WAIT_S_MAX))
@@ -173,12 +186,20 @@ class _Call:
             until_ms = now_ms
         else:
             until_ms = None
+        self.submit(Request(0, verb, args, deadline_ms, until_ms, first_ms), timeout_s)
+
+    def submit(self, request: Request, timeout_s: float) -> None:
+        """Submit the request as it is."""
+        server = self._server
+        if server.is_closed:
+            self._put(daemon_stopped(server.node))
+            return
         try:
-            frame = checked_frame(Request(0, verb, args, deadline_ms, until_ms, first_ms))
+            frame = checked_frame(request)
         except UsageError as error:
             self._put(usage_error(error))
             return
-        self._caller = Caller(self._take, has_left)
+        self._caller = Caller(self._take, (self._arrival or Arrival(0)).has_client_left)
         server.submit(self._caller, frame)
         if self._caller is not None:
             self._watch(server.loop.time() + timeout_s)

@@ -4,6 +4,7 @@ import asyncio
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 from parkingd.carpark.api import document_shapes as shapes
@@ -104,6 +105,7 @@ from parkingd.carpark.api.outcomes import (
     Wait,
 )
 from parkingd.carpark.api.replica_outcomes import Delivery, ReplicaList, ReplicaRow, Retained
+from parkingd.control.calls import NodeCalls
 from parkingd.control.server import ControlServer
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import GroupRow, LimitRow
@@ -116,8 +118,11 @@ from parkingd.protocol.api.cluster_outcomes import (
     Left,
 )
 from parkingd.protocol.api.outcome import Failure, Outcome
+from parkingd.protocol.wire.messages import Address
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock, control_socket_path
+from parkingd.web.api.service import ApiService
+from parkingd.web.api.tokens import Tokens
 from tests.support.polling import TIMEOUT_S
 from tests.support.rows import LISTED_NODE, ROW_PLATE
 
@@ -390,6 +395,7 @@ class RunningServer:
         self.times: list[tuple[int, int | None]] = []
         """For each command, the time left until its deadline, and its time of arrival."""
         self.abandoned: list[int] = []
+        self._api: ApiService | None = None
         self._bound = threading.Event()
         self._thread = threading.Thread(target=self._run)
         self._lock = ControlLock.acquire(path)
@@ -409,6 +415,8 @@ class RunningServer:
         self.server.start_polling()
         self._bound.set()
         self._loop.run_forever()
+        if self._api is not None:
+            self._loop.run_until_complete(self._api.stop())
         self.server.close()
         self._loop.close()
         self._lock.release()
@@ -435,6 +443,13 @@ class RunningServer:
                 self.server.reply(handle, shapes.BackupPart("1", bytes(4096), 4096))
             case Backup(path=path):
                 self.server.reply(handle, shapes.Backup(path, 4096))
+
+    def serve_http(self, tokens: Tokens) -> str:
+        """Serve the HTTP API too, and return its address."""
+        address = Address("127.0.0.1", 0)
+        self._api = ApiService(NodeCalls(self.server), address, tokens, None, lambda _: None, {})
+        self.on_loop(partial(self._api.start, self._loop))
+        return f"http://{self._api.address}"
 
     def on_loop(self, act: Callable[[], None]) -> None:
         self._loop.call_soon_threadsafe(act)

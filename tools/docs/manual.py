@@ -17,6 +17,8 @@ EXIT_STATUS = "Exit status"
 CTL_VARIABLES = (
     ("PARKINGD_NAME, PARKINGD_CLUSTER, PARKINGD_RUNTIME_DIR", "as the flags of these names"),
     ("PARKINGD_CONTROL, PARKINGD_TIMEOUT, PARKINGD_OUTPUT", "as --control, --timeout, --output"),
+    ("PARKINGD_TOKEN_FILE, PARKINGD_TOKEN", "the token for the addresses of --control"),
+    ("PARKINGD_CA", "the file of the authority of those nodes; default: those of the system"),
     ("NO_COLOR, FORCE_COLOR", "never or always colour what a terminal gets"),
 )
 FILES = (

@@ -11,7 +11,8 @@ def change_access(session: Session) -> int:
     args = {"name": given.name_or_file} | ({"role": given.role} if given.role else {})
     if given.action == "adopt":
         args = {"file": read_text(given.name_or_file, TOKEN_FILE_BYTES_MAX)}
-    answer = session.call(f"{command}_{given.action}", args)
+    verb = f"{command}_{given.action}"
+    answer = session.change(verb, args) if verb == "token_add" else session.call(verb, args)
     if session.wants_json or given.action == "adopt":
         return session.emit(answer)
     name = answer["name"]

@@ -24,6 +24,8 @@ def run_doctor(session: Session) -> int:
     try:
         readings = read(session.call)
     except Error as error:
+        if session.is_remote:  # The diagnosis is about this machine.
+            raise
         found = checkup(error.node, diagnose(error, session.socket, os.environ))
         status, readings = exit_status(error.code), {}
     else:

@@ -9,8 +9,8 @@ from typing import Any, Final, NamedTuple
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document, report
 from parkingd.cli.text.error_text import message
 from parkingd.client.control.client import CODE_USAGE
+from parkingd.client.control.retries import SAID
 from parkingd.client.errors import Error
-from parkingd.client.operations.conventions import SAID
 from parkingd.formats.lists.questions import Questions
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 

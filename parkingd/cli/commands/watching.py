@@ -63,7 +63,8 @@ def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -
                 return False
         return True
 
-    hook.set_socket(session.socket)
+    assert session.endpoint is not None
+    hook.set_endpoint(session.endpoint)
     journal.watches_output = False
     try:
         with exit_on_termination():

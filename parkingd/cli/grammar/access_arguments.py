@@ -4,7 +4,7 @@ import argparse
 from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
-from parkingd.cli.grammar.shared_arguments import AddArguments, all_of, argument
+from parkingd.cli.grammar.shared_arguments import AddArguments, add_request_id, all_of, argument
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.errors import UsageError
 
@@ -31,6 +31,7 @@ add_token: Final = all_of(
         help="the name of the token; with adopt, a file as for parkingd --api-tokens",
     ),
     argument("role", metavar="ROLE", nargs="?", help="read, lane, attendant or operator"),
+    add_request_id,
 )
 add_user: Final = all_of(
     _action(
@@ -58,6 +59,8 @@ def check_access(command: str, given: argparse.Namespace) -> None:
             f"unknown action {given.action!r}: {command} takes {', '.join(actions)}",
             did_you_mean(given.action, actions) or f"{PROGRAM} {command} {first} {words}".strip(),
         )
+    if vars(given).get("request_id") is not None and given.action != "add":
+        raise UsageError(f"{command} {given.action} takes no --request-id", "omit it")
     words = actions[given.action]
     count = sum(1 for name in ("name_or_file", "role") if vars(given).get(name) is not None)
     required = [word for word in words.split() if not word.startswith("[")]

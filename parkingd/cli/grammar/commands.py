@@ -34,6 +34,7 @@ from parkingd.cli.grammar.journal_arguments import (
 from parkingd.cli.grammar.shared_arguments import (
     AddArguments,
     add_nothing,
+    add_request_id,
     all_of,
     argument,
     check_nothing,
@@ -565,11 +566,7 @@ def add_flags(parser: argparse.ArgumentParser, described: CommandHelp) -> None:
     add_rows(parser, described.rows, described.optional)
     described.add_arguments(parser)
     if described.changes:
-        parser.add_argument(
-            "--request-id",
-            metavar="ID",
-            help="32 hexadecimal digits or a UUID; default: a new id for each call",
-        )
+        add_request_id(parser)
     add_global_flags(parser)
 
 

@@ -72,8 +72,10 @@ def add_global_flags(parser: argparse.ArgumentParser) -> None:
     )
     group.add_argument(
         "--control",
-        metavar="ipc://PATH",
-        help="the path of the control socket; default: found by node name (PARKINGD_CONTROL)",
+        metavar="ADDRESS",
+        help="ipc://PATH of the control socket, or https://HOST:PORT of nodes on other machines,"
+        " with commas between them, which need PARKINGD_TOKEN_FILE and PARKINGD_CA; default: the"
+        " socket is found by node name (PARKINGD_CONTROL)",
     )
     group.add_argument(
         "--timeout",

@@ -2,7 +2,7 @@
 
 import argparse
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Final
 
 type AddArguments = Callable[[argparse.ArgumentParser], object]
 
@@ -33,3 +33,10 @@ def add_region(parser: argparse.ArgumentParser) -> None:
         help="the plate's country or state, such as D or CA, to distinguish equal plates;"
         " default: any",
     )
+
+
+add_request_id: Final = argument(
+    "--request-id",
+    metavar="ID",
+    help="32 hexadecimal digits or a UUID; default: a new id for each call",
+)

@@ -28,15 +28,15 @@ from parkingd.client.control.client import (
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
     ControlClient,
+    Endpoint,
     timed_out,
 )
-from parkingd.client.control.target import Target, find_socket, names_one_daemon
+from parkingd.client.control.retries import SAID, TRANSIENT, UNCERTAIN, Retries, Undecided, decided
+from parkingd.client.control.target import Target, find_endpoint, names_one_daemon
 from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import (
     LONGER_TIMEOUTS_S,
-    SAID,
     TIMEOUT_S,
-    UNCERTAIN,
     may_have,
     request_id,
     timeout_s,
@@ -47,6 +47,7 @@ from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.secrets.masking import masked
+from parkingd.system.clock import boot_ms
 from parkingd.system.polling import has_hung_up
 from parkingd.system.service import RESTART, for_service
 
@@ -124,6 +125,9 @@ it is not compiled at the start."""
 _VERB: Final = re.compile(r"^[a-z_]+: ")
 """Matches the verb before a daemon's usage error; users know their command, so it is removed."""
 
+_IMPORTS: Final = ("import_rows", "list_rows")
+"""The writes that need no request id, because a row that is there already is skipped."""
+
 OUTPUTS: Final = ("table", "json", "jsonl", "tsv")
 
 
@@ -144,8 +148,8 @@ class Session:
         self._until_s: float | None = None
         """When the timeout ends, by `time.monotonic`; None: it starts with the next request."""
         self._unreachable: Error | None = None
-        self.socket: Path | None = None
-        """The control socket of the connected daemon."""
+        self.endpoint: Endpoint | None = None
+        """Where the command connects; None until that is known."""
         self.choice: Choice | None = None
         """Set if the connected daemon was chosen among several."""
         self.names_one_daemon = names_one_daemon(self._target(), environ)
@@ -155,13 +159,23 @@ class Session:
         self.may_have = may_have(command)
         """The message that a change without a response may still have taken effect."""
 
-    def connect(self) -> ControlClient:
+    @property
+    def socket(self) -> Path | None:
+        """The control socket of the connected daemon, if that runs on this machine."""
+        return self.endpoint if isinstance(self.endpoint, Path) else None
+
+    @property
+    def is_remote(self) -> bool:
+        """Whether the command has found addresses instead of a local daemon."""
+        return self.endpoint is not None and self.socket is None
+
+    def connect(self, timeout_s: float | None = None) -> ControlClient:
         """The connection to the daemon, opened on first use. Raises Error, as every call does."""
         if self._unreachable:
             raise self._unreachable
         if self._client is None:
-            self.socket = self.socket or self._find_socket()
-            self._client = ControlClient.connect(self.socket, self.timeout_s)
+            self.endpoint = self.endpoint or self._find_endpoint()
+            self._client = ControlClient.connect(self.endpoint, timeout_s or self.timeout_s)
         return self._client
 
     def greet(self) -> None:
@@ -177,15 +191,15 @@ class Session:
                 self._unreachable = error
         self._until_s = None  # Reading a file does not count against the timeout.
 
-    def _find_socket(self) -> Path:
+    def _find_endpoint(self) -> Endpoint:
         may_choose = not needs_name(self.command, self.args)
-        found = find_socket(self._target(), self._environ, self.timeout_s, may_choose=may_choose)
+        found = find_endpoint(self._target(), self._environ, self.timeout_s, may_choose=may_choose)
         if choice := found.choice:
             self.choice = choice
             self.args.name = choice.daemon.name  # For `with_target`.
             if self._must_name(choice):
                 self.note("node_chosen", choice.text, "--name selects another")
-        return found.socket
+        return found.endpoint
 
     def _must_name(self, choice: Choice) -> bool:
         """Whether to say which node was chosen: its response may differ from that of another node,
@@ -211,10 +225,43 @@ class Session:
         one timeout. ``take_items``: see `ControlClient.call`."""
         if self._until_s is None:
             self._until_s = time.monotonic() + self.timeout_s
-        client = self.connect()
-        if (left_s := self._until_s - time.monotonic()) <= 0:
-            raise timed_out(client.node)
-        return client.call(verb, args, left_s, take_items=take_items)
+        until_s, first_ms, has_taken = self._until_s, boot_ms(), False
+        retries = Retries(until_s)
+
+        def take(items: list[Document]) -> None:
+            nonlocal has_taken
+            has_taken = True
+            assert take_items is not None
+            take_items(items)
+
+        while True:
+            try:
+                client = self.connect(max(until_s - time.monotonic(), 0))
+                if (left_s := until_s - time.monotonic()) <= 0:
+                    raise timed_out(client.node)
+                return decided(client.call(verb, args, left_s, first_ms, take_items and take))
+            except Error as error:
+                if not has_taken and self.prepare_retry(retries, error, verb, args):
+                    continue
+                failure = retries.doubt if retries.doubt and error.code in TRANSIENT else error
+                if isinstance(failure, Undecided):
+                    return failure.denial
+                raise failure from None
+
+    def prepare_retry(
+        self, retries: Retries, error: Error, verb: str, args: Mapping[str, object]
+    ) -> bool:
+        """Whether to send this request again, on a new connection. A command with a local daemon
+        fails at once instead, so that its script can turn to another node."""
+        if not self.is_remote or error is self._unreachable:
+            return False
+        from parkingd.carpark.api.commands import VERBS  # noqa: PLC0415 - too slow for a start
+
+        is_repeatable = "request" in args or verb in _IMPORTS or not VERBS[verb].changes
+        repeated = TRANSIENT if is_repeatable else TRANSIENT - UNCERTAIN
+        if is_retried := retries.pause_after(error, self._client, repeated):
+            self.close()
+        return is_retried
 
     def call_batch(
         self,

@@ -11,7 +11,7 @@ from parkingd.cli.top.reading import read
 from parkingd.cli.top.sides import Side
 from parkingd.client.answers import ReplicaList, Status
 from parkingd.client.control.choice import status_of
-from parkingd.client.control.client import ControlClient
+from parkingd.client.control.client import ControlClient, Endpoint
 from parkingd.client.errors import Error
 from parkingd.system.rundir import Daemon, find_daemons
 
@@ -35,7 +35,7 @@ class LocalNodes:
         self.lot: str | None = None
         """The lot of the watched daemon, once it has reported one."""
 
-    def socket(self) -> Path:
+    def endpoint(self) -> Path:
         """The control socket for a new connection. It changes if the daemon has stopped and
         another one of the same car park responds."""
         with self._choosing:
@@ -44,17 +44,17 @@ class LocalNodes:
                 self._socket = self._successor(running) or self._socket
             return self._socket
 
-    def is_watched(self, socket: Path) -> bool:
+    def is_watched(self, socket: Endpoint) -> bool:
         """Whether this is still the socket of the watched daemon. It does not block."""
         return socket == self._socket
 
-    def pass_over(self, socket: Path) -> None:
+    def pass_over(self, socket: Endpoint) -> None:
         """Leave the daemon at this socket, which does not respond, if there is a successor."""
         with self._choosing:
             if self.is_watched(socket):
-                running = find_daemons(self._fallback_dirs, socket.parent.name)
+                running = find_daemons(self._fallback_dirs, self._socket.parent.name)
                 others = [daemon for daemon in running if daemon.socket != socket]
-                self._socket = self._successor(others) or socket
+                self._socket = self._successor(others) or self._socket
 
     def _successor(self, running: Sequence[Daemon]) -> Path | None:
         """The first daemon of the same car park that is ready, or else responds."""

@@ -20,7 +20,7 @@ import time
 from collections.abc import Callable, Container
 from pathlib import Path
 from stat import S_ISSOCK
-from typing import Any, ClassVar, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from parkingd.client.control.connection import Connection
 from parkingd.client.errors import Error
@@ -42,6 +42,13 @@ from parkingd.formats.documents.document_values import (
 )
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import SOCKET_SUFFIX, lock_holder, lock_path
+
+if TYPE_CHECKING:  # A local command must not load ssl.
+    from parkingd.client.control.remote.http_connection import HttpConnection
+    from parkingd.client.control.remote.nodes import RemoteNodes
+
+type Endpoint = Path | RemoteNodes
+"""Where a client connects: to a control socket, or to one of the nodes on other machines."""
 
 GRACE_S: Final = 0.25
 """The time that is allowed for a reply to arrive, if the daemon sends it at the request's
@@ -68,6 +75,11 @@ CODE_TIMED_OUT: Final = "timed_out"
 CODE_USAGE: Final = "usage"
 CODE_PROTOCOL_VERSION: Final = "protocol_version"
 
+_REQUEST_ID_UNKNOWN: Final = {
+    f"{it}: unknown argument 'request'" for it in ("list_add", "token_add")
+}
+"""How a daemon of the previous release refuses these writes. It gets them without their id."""
+
 
 class ControlClient:
     """A connection to one daemon. Create it with `connect`."""
@@ -75,38 +87,56 @@ class ControlClient:
     on_zone: ClassVar[Callable[[str], None] | None] = None
     """Receives the car park's time zone from each reply to any client of this process."""
 
-    def __init__(self, path: Path, node: str, timeout_s: float) -> None:
-        """Unlike `connect`, the constructor does not check that a daemon is running."""
+    def __init__(
+        self,
+        endpoint: Endpoint,
+        node: str,
+        timeout_s: float,
+        connection: Connection | HttpConnection,
+    ) -> None:
         self.node = node
-        self.path = path
+        self.endpoint = endpoint
         self._timeout_s = timeout_s
-        self._has_lock = lock_path(path).exists()
         self._next_id = 1
         self._last_frame = b""
         self.is_wanted: Callable[[], bool] = lambda: True
         """Polled while waiting for a reply. Returning False cancels the wait within `WATCH_S`,
         which lets another thread cancel a request."""
-        self._connection = Connection(path)
+        self._connection = connection
 
     @classmethod
-    def connect(cls, path: Path, timeout_s: float) -> ControlClient:
-        """A client for the daemon at this socket path. Raises Error if none is reachable."""
-        name = path.name.removesuffix(SOCKET_SUFFIX)
-        if len(os.fsencode(path)) > PATH_BYTES_MAX:
-            raise UsageError(f"{path} is too long for a socket path")
-        _require_daemon(path, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
-        return cls(path, name, timeout_s)
+    def connect(cls, endpoint: Endpoint, timeout_s: float) -> ControlClient:
+        """A client for the daemon at this endpoint. Raises Error if none is reachable."""
+        if not isinstance(endpoint, Path):
+            connection = endpoint.connect(timeout_s)
+            return cls(endpoint, connection.name, timeout_s, connection)
+        name = endpoint.name.removesuffix(SOCKET_SUFFIX)
+        if len(os.fsencode(endpoint)) > PATH_BYTES_MAX:
+            raise UsageError(f"{endpoint} is too long for a socket path")
+        _require_daemon(endpoint, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
+        return cls(endpoint, name, timeout_s, Connection(endpoint))
+
+    @property
+    def is_current(self) -> bool:
+        """False once any connection of this endpoint has passed over this node."""
+        return self._connection.is_current
+
+    def pass_over(self) -> None:
+        """Let new connections go to the endpoint's next node, if it has several. A connection that
+        is lost during a request does so by itself."""
+        self._connection.pass_over()
 
     def close(self) -> None:
         """Close the connection and discard unsent requests."""
         self._connection.close()
 
     def is_usable(self) -> bool:
-        """False once the connection has closed, as it does when the daemon exits."""
+        """False once the connection has closed, as it does when the daemon exits, or its node was
+        passed over."""
         for _ in range(RECEIVE_FRAMES_MAX):  # EOF is seen only after the pending replies.
             if not self._connection.exchange(0):
                 break
-        return not self._connection.has_ended
+        return self.is_current and not self._connection.has_ended
 
     def send(
         self,
@@ -145,7 +175,7 @@ class ControlClient:
             connection.exchange(min(left_s, WATCH_S), self.is_wanted)
             if (frame := connection.take()) is not None:
                 break
-            if self._is_daemon_gone():
+            if connection.is_lost():
                 raise daemon_stopped(self.node)
             if left_s <= 0 or not self.is_wanted():
                 raise timed_out(self.node)
@@ -157,17 +187,10 @@ class ControlClient:
                 f"{self.node} sent an answer that this version cannot read",
                 "use the parkingd-ctl of the daemon's version",
             ) from None
-        self.node = reply.node
-        if ControlClient.on_zone:
+        self.node = reply.node or self.node
+        if ControlClient.on_zone and reply.at_ms:  # The error of an HTTP port names no zone.
             ControlClient.on_zone(reply.zone)
         return reply
-
-    def _is_daemon_gone(self) -> bool:
-        """True if no reply can arrive any more. The lock is consulted only before the handshake:
-        afterwards, a daemon's last reply may still be in transit when its lock is released."""
-        if self._connection.is_established:
-            return self._connection.has_ended
-        return self._has_lock and lock_holder(self.path) is None
 
     def page(self, id_: int, until_s: float) -> Reply:
         """The next page of the reply to this request."""
@@ -221,6 +244,11 @@ class ControlClient:
                     return document_of(page, items)
                 if time.monotonic() >= until_s or not self.is_wanted():
                     raise timed_out(self.node)
+        except Error as error:
+            if error.reason not in _REQUEST_ID_UNKNOWN:
+                raise
+            args = {name: value for name, value in args.items() if name != "request"}
+            return self.call(verb, args, until_s - time.monotonic(), first_ms, take_items)
         finally:
             if self._connection.has_unsent:
                 self._connection.withdraw(self._last_frame)
@@ -287,7 +315,7 @@ def error_in(reply: Reply) -> Error:
     code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
     if remark := reply.body.get("remark"):
         reason = Coded(reason, remark["code"], **remark["values"])
-    return Error(code, reason, hint, reply.node)
+    return Error(code, reason, hint, reply.node or None)
 
 
 def _require_daemon(path: Path, name: str, until_s: float) -> None:

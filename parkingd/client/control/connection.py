@@ -21,6 +21,7 @@ from typing import Final
 from parkingd.errors import WireError
 from parkingd.formats.control.zmtp import CLIENT_HELLO, ZmtpSession, message
 from parkingd.system.polling import wait_for_io
+from parkingd.system.rundir import lock_holder, lock_path
 
 READ_BYTES: Final = 65_536
 """Bytes per read. At twice this size, the allocator would make a system call for each buffer."""
@@ -45,6 +46,7 @@ class Connection:
 
     def __init__(self, path: Path) -> None:
         self._path = path
+        self._has_lock = lock_path(path).exists()
         self._parser = ZmtpSession(is_client=True)
         self._socket: socket.socket | None = None
         self._unsent = bytearray()
@@ -65,6 +67,21 @@ class Connection:
     def has_unsent(self) -> bool:
         """Whether a request has not reached the daemon's socket yet."""
         return bool(self._unsent)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether new requests still go to this daemon: a socket has no other."""
+        return True
+
+    def is_lost(self) -> bool:
+        """True if no reply can arrive any more. The lock is consulted only before the handshake:
+        afterwards, a daemon's last reply may still be in transit when its lock is released."""
+        if self.is_established:
+            return self.has_ended
+        return self._has_lock and lock_holder(self._path) is None
+
+    def pass_over(self) -> None:
+        """Do nothing, because there is no next daemon."""
 
     def send(
         self, frame: bytes, wait_s: float = SEND_WAIT_S, may_write: Callable[[], bool] = _always

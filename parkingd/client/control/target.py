@@ -4,15 +4,17 @@ The order of precedence is ``--control``, ``--name``, ``PARKINGD_CONTROL``, ``PA
 the only running daemon, or else one daemon of the only car park (`choice`). A daemon is running
 if the lock file beside its control socket is held. The search covers the given runtime directory,
 or else all those of this user and of the system.
+
+``--control`` may also give the addresses of nodes on other machines: see `remote`.
 """
 
 import os
 from collections.abc import Mapping
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from parkingd.client.control.choice import Choice, choose
-from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
+from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Endpoint
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.system.rundir import (
@@ -27,6 +29,10 @@ from parkingd.system.rundir import (
 )
 from parkingd.system.service import has_service
 
+URL_SCHEMES: Final = ("https://", "http://")
+
+ONE_ADDRESS: Final = "give only that node's address, or run this on its machine"
+
 
 class Target(NamedTuple):
     """The options that select a daemon; None: not given."""
@@ -40,20 +46,18 @@ class Target(NamedTuple):
 class Found(NamedTuple):
     """The daemon that a client addresses."""
 
-    socket: Path
+    endpoint: Endpoint
     choice: Choice | None = None
     """Set if the daemon is one of several, and the client has named none."""
 
 
-def find_socket(
+def find_endpoint(
     given: Target, environ: Mapping[str, str], timeout_s: float, *, may_choose: bool = True
 ) -> Found:
-    """The control socket of the daemon. Choosing among several takes at
+    """Where to connect. Choosing among several takes at
     most half of ``timeout_s``. Raises Error if there is none, UsageError and ConfigError."""
-    if given.control:
-        return Found(_control_path(given.control))
-    if not given.name and environ.get("PARKINGD_CONTROL"):
-        return Found(_control_path(environ["PARKINGD_CONTROL"]))
+    if control := given.control or (not given.name and environ.get("PARKINGD_CONTROL")):
+        return Found(_named_endpoint(control, environ, may_choose=may_choose))
     name = given.name or environ.get("PARKINGD_NAME") or None
     cluster = given.cluster or environ.get("PARKINGD_CLUSTER") or None
     directories = places(given.runtime_dir, environ)
@@ -95,12 +99,21 @@ def places(runtime_dir: str | None, environ: Mapping[str, str]) -> list[Path]:
     return [Path(chosen).absolute()] if chosen else search_dirs(environ)
 
 
-def _control_path(endpoint: str) -> Path:
-    if not endpoint.startswith("ipc://") or len(endpoint) == len("ipc://"):
+def _named_endpoint(control: str, environ: Mapping[str, str], *, may_choose: bool) -> Endpoint:
+    if control.startswith(URL_SCHEMES):
+        from parkingd.client.control.remote.nodes import RemoteNodes  # noqa: PLC0415 - loads ssl
+
+        nodes = RemoteNodes(control, environ)
+        if nodes.has_several and not may_choose:
+            raise UsageError("this command concerns one node", ONE_ADDRESS)
+        return nodes
+    if not control.startswith("ipc://") or len(control) == len("ipc://"):
+        shown = "this" if "@" in control else repr(control)  # It may contain a token.
         raise UsageError(
-            f"{endpoint!r} is not the address of a control socket", "use the form ipc:///run/..."
+            f"{shown} is not the address of a control socket or a node",
+            "use the form ipc:///run/... or https://10.0.0.1:9746",
         )
-    return Path(endpoint.removeprefix("ipc://")).absolute()
+    return Path(control.removeprefix("ipc://")).absolute()
 
 
 def _disambiguation_hint(matching: list[Daemon]) -> str:

@@ -1,5 +1,5 @@
-"""Conventions for all clients of a daemon: request ids, timeouts, the names of conditions and
-settings, and the error codes that leave the outcome unknown.
+"""Conventions for all clients of a daemon: request ids, timeouts, and the names of conditions and
+settings.
 
 `parkingd-ctl` and the Python interface share this module, so it has no slow imports.
 """
@@ -10,15 +10,8 @@ from collections.abc import Mapping
 from typing import Final
 
 from parkingd.carpark.api.conditions import COUNTED, FLAGS
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_TIMED_OUT
 from parkingd.core.lot.registers import NO_LIMIT
 from parkingd.errors import UsageError
-
-STORAGE_FAILED: Final = "storage_failed"
-SAID: Final = frozenset({STORAGE_FAILED, "no_majority", "internal_error"})
-"""The codes with which the daemon itself reports an unknown outcome."""
-UNCERTAIN: Final = frozenset({CODE_TIMED_OUT, CODE_DAEMON_STOPPED, *SAID})
-"""After one of these codes, the client cannot know whether its request was recorded."""
 
 TIMEOUT_S: Final = 5.0
 TIMEOUT_S_MAX: Final = 86_400.0

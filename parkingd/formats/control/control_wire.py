@@ -141,8 +141,11 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
 
 
-def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any], str]) -> bytes:
-    """Encode a `Reply` or a tuple of its fields."""
+def encode_reply(
+    reply: tuple[int, bool, str, str, int, dict[str, Any], str],
+    pack: Callable[[object], bytes] = _pack_reply,
+) -> bytes:
+    """Encode a `Reply` or a tuple of its fields. Any other thread must give its own ``pack``."""
     id_, last, kind, node, at_ms, body, zone = reply
     fields = {
         "v": CONTROL_VERSION,
@@ -156,7 +159,7 @@ def encode_reply(reply: tuple[int, bool, str, str, int, dict[str, Any], str]) ->
     if zone:
         fields["zone"] = zone
     try:
-        return _pack_reply(fields)
+        return pack(fields)
     except UnicodeEncodeError:
         # A path or an OS error message contains undecodable bytes: replace them, keep the rest.
         return cast(bytes, msgpack.packb(fields, unicode_errors="replace"))

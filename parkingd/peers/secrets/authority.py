@@ -19,6 +19,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from parkingd.formats.control.control_http import AUTHORITY_PREFIX
 from parkingd.peers.transport.curve import KeyPair
 
 PRIVATE_NETWORKS: Final = tuple(map(ip_network, (
@@ -40,7 +41,7 @@ class Authority:
     def __init__(self, keys: KeyPair) -> None:
         self._secret = keys.secret
         self._key, self._leaf_key = self._derive_key("ca"), self._derive_key("leaf")
-        self._name = _name(f"parkingd CA {keys.fingerprint}")
+        self._name = _name(AUTHORITY_PREFIX + keys.fingerprint)
         self._leaf_name = _name(f"parkingd office {keys.fingerprint}")
         first, last = (datetime(year, 1, 1, tzinfo=UTC) for year in AUTHORITY_YEARS)
         permitted = [NO_HOST_NAME, *map(x509.IPAddress, PRIVATE_NETWORKS)]

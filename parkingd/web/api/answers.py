@@ -7,6 +7,7 @@ from typing import Any
 
 from parkingd.client.errors import Error
 from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.formats.control.control_wire import Reply, Request
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.documents import to_fields
@@ -35,6 +36,13 @@ class Answers:
         if self._is_for_lanes:
             return without_other_plates(found)
         return found
+
+    async def pages(self, request: Request, arrival: Arrival) -> list[Reply]:
+        """Like `call`, for a request and a reply of the control protocol."""
+        pages = await self.calls.pages(request, arrival)
+        if self._is_for_lanes:
+            return [it._replace(body=without_other_plates(it.body)) for it in pages]
+        return pages
 
     async def ask(
         self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
@@ -90,5 +98,7 @@ def _text(found: Mapping[str, object]) -> bytes:
 
 def wrong_role(role: str, roles: tuple[str, ...]) -> Error:
     """The error for a token that lacks the required role."""
+    if not roles:
+        return Error("forbidden", "this works only on a node's own machine", "run it there")
     reason = f"the role {role} is not allowed to do this"
     return Error("forbidden", reason, f"use a token with the role {' or '.join(roles)}")

@@ -9,7 +9,7 @@ import asyncio
 import json
 import logging
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import partial
 from typing import Any, Final
 from urllib.parse import parse_qs
@@ -21,6 +21,8 @@ from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.reader import CameraReader
+from parkingd.formats.control.control_http import PATH_PREFIX
+from parkingd.formats.control.control_wire import REQUEST_BYTES_MAX
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
@@ -32,10 +34,11 @@ from parkingd.web.api.camera_endpoint import CameraEndpoint, Upload
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.camera_readiness import READY_PATH, NodeHealth, camera_readiness
 from parkingd.web.api.capacity import Capacity
+from parkingd.web.api.control_frames import CONTROL_PATHS, as_page, frames_response, read_frame
 from parkingd.web.api.long_poll import LongPolls
 from parkingd.web.api.openapi import PATH, openapi
 from parkingd.web.api.plain_http import PlainHttp
-from parkingd.web.api.procedures import checked_arguments, needs_thread, perform
+from parkingd.web.api.procedures import LONG_LISTS, checked_arguments, needs_thread, perform
 from parkingd.web.api.request_arguments import read_arguments
 from parkingd.web.api.stream import COMMENT, CONTENT_TYPE, UNBUFFERED, EventStream
 from parkingd.web.api.tokens import CAMERA_ROLES, Tokens
@@ -149,7 +152,8 @@ class ApiService:
             return self._wrong_method(request) or camera_readiness(
                 request, self._health, host, self._tokens, self._observe
             )
-        if path not in PATHS:
+        is_control = path.startswith(PATH_PREFIX)
+        if path not in PATHS and not is_control:
             self._contacts.on_unknown_path(request)
         try:
             caller = self._caller(request)
@@ -157,7 +161,10 @@ class ApiService:
             is_bearer = request.headers.get("authorization", "").lower().startswith("bearer ")
             error = ', error="invalid_token"' if is_bearer else ""
             return self._unauthorized(request, why, f'Bearer realm="parkingd"{error}')
-        if (verb := PATHS.get(path)) is None:
+        if (verb := (CONTROL_PATHS if is_control else PATHS).get(path)) is None:
+            if is_control:  # To a client, `unknown_path` means that the node has no such paths.
+                name = path.removeprefix(PATH_PREFIX)[:32]
+                return self._answers.refusal(Error("usage", f"unknown verb {name!r}"))
             hint = f"{PATH} lists all paths"
             return self._answers.refusal(Error("unknown_path", "no such path", hint))
         return self._wrong_method(request) or self._route_verb(request, verb, caller)
@@ -177,6 +184,8 @@ class ApiService:
             _log_refusal(request, "plain_http", by=caller.name, verb=verb.name)
             return self._answers.refusal(self._plain.refusal(request))
         answers = self._lane_answers if role == LANE or is_exposed else self._answers
+        if request.path in CONTROL_PATHS:
+            return self._route_frame(answers.acting_as(caller.name), verb, role)
         capacity = self._capacity
         query = parse_qs(request.query)
         answer = partial(self._answer, answers.acting_as(caller.name), verb)
@@ -199,6 +208,31 @@ class ApiService:
             serve = self._read_for_lane if is_lane else self._read
         pool = capacity.lanes if is_lane else capacity.others
         return Route(pool, partial(answer, serve), bytes_max)
+
+    def _route_frame(self, answers: Answers, verb: Verb, role: str) -> Route:
+        """The route of a remote client's request, in the class of the verb's JSON path."""
+        capacity = self._capacity
+        waits = verb.name in ("wait", "journal")
+        is_large = verb.answer in LONG_LISTS or verb.name == "log"
+        is_lane = LANE in verb.roles if verb.changes else role == LANE
+        pool = capacity.streams if waits else capacity.lanes if is_lane else capacity.others
+        takes_turn = not (verb.changes or waits or is_large or is_lane)
+
+        async def serve(request: Request) -> Response:
+            asked = read_frame(verb, request.body, request.arrival)
+            if verb.name == "journal":
+                args = {str(name): value for name, value in asked.args.items()}
+                return frames_response([as_page(asked, await self._poll(request, args))])
+            if is_lane and not verb.changes:
+                await capacity.others.pacer.wait()
+            async with capacity.reads if takes_turn else nullcontext():
+                pages = await answers.pages(asked, request.arrival)
+            if waits:
+                self._caller(request)  # The token may have been revoked meanwhile.
+            return frames_response(pages)
+
+        answer = partial(self._or_refusal, serve)
+        return Route(pool, answer, REQUEST_BYTES_MAX, may_wait=waits, is_large=is_large)
 
     def _route_camera(self, request: Request, name: str) -> Route | Response:
         token = self._tokens.camera(request.headers.get("authorization", ""), request.query)
@@ -246,7 +280,7 @@ class ApiService:
         because the OpenAPI document is public. The path ``*`` stands for the whole port."""
         if path == "*":
             return (*READ_METHODS, *POST)
-        if camera_in(path) is not None:
+        if camera_in(path) is not None or path in CONTROL_PATHS:
             return POST
         if (verb := PATHS.get(path)) is not None:
             return POST if verb.changes else READ_METHODS
@@ -257,13 +291,21 @@ class ApiService:
     async def _answer(
         self, answers: Answers, verb: Verb, serve: _Serve, request: Request
     ) -> Response:
-        try:
+        async def with_arguments(request: Request) -> Response:
             args = read_arguments(verb, request, answers.calls.node)
             return await serve(answers, verb, args, request)
+
+        return await self._or_refusal(with_arguments, request)
+
+    async def _or_refusal(
+        self, serve: Callable[[Request], Awaitable[Response]], request: Request
+    ) -> Response:
+        try:
+            return await serve(request)
         except UsageError as error:
-            return answers.refusal(usage_error(error))
+            return self._answers.refusal(usage_error(error))
         except Error as error:
-            return answers.refusal(error)
+            return self._answers.refusal(error)
 
     async def _change(
         self, answers: Answers, verb: Verb, args: dict[str, object], request: Request

@@ -48,6 +48,7 @@ from parkingd.protocol.context.outbox import storage_failure
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, REPLICA, RunningServer, running, vehicle_rows
 from tests.support.polling import until
+from tests.support.remote import TRANSPORTS, control_of
 from tests.support.zmq_context import context_without_linger
 
 
@@ -90,6 +91,16 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
         yield server
 
 
+@pytest.fixture(params=TRANSPORTS)
+def transport(
+    ctl: Ctl, server: RunningServer, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Lets the commands reach the server in each way."""
+    for variable, value in control_of(server, request.param).items():
+        monkeypatch.setenv(variable, value)
+
+
+@pytest.mark.usefixtures("transport")
 @pytest.mark.parametrize(
     ("line", "kind", "status"),
     [
@@ -119,7 +130,6 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
         ("wait --for members=1 --for ready", "Wait", 0),
         ("wait --for members=3", "Wait", 4),
         ("wait --for gates=4", "Wait", 0),
-        ("leave", "Left", 0),
         ("version", "Version", 0),
     ],
 )
@@ -133,6 +143,11 @@ def test_a_command_prints_its_kind_and_exits_as_the_contract_says(
     assert run.json["api"] == "parkingd/v1"
     assert run.json["node"] == "gary"
     assert run.json["at"].endswith("Z")
+
+
+def test_leave_prints_its_kind(ctl: Ctl, server: RunningServer) -> None:
+    run = ctl("leave", "--json")
+    assert (run.status, run.err, run.json["kind"]) == (0, "", "Left")
 
 
 @pytest.mark.parametrize("output", ["table", "tsv", "jsonl"])
@@ -160,6 +175,7 @@ def test_every_response_can_be_printed_in_every_format(
     assert ctl(*line.split(), "-o", output).out
 
 
+@pytest.mark.usefixtures("transport")
 @pytest.mark.parametrize(
     ("line", "code", "status"),
     [
@@ -828,7 +844,8 @@ def test_a_plate_is_added_to_the_list_and_removed(ctl: Ctl, server: RunningServe
     added, plain, removed, spaces = server.node.seen
     assert added.row.ticket == ListRow(1, "", True, NOON_MS, "season", "why").ticket
     regional = "ABC 123\N{MODIFIER LETTER TRIANGULAR COLON}D"
-    assert plain == ListPlate(ListRow(1, regional, keeps=KNOWN_FIELDS))
+    assert plain == ListPlate(ListRow(1, regional, keeps=KNOWN_FIELDS), request=plain.request)
+    assert plain.request is not None
     assert removed == UnlistPlate("ABC 123")
     assert isinstance(spaces, SetGroupSpaces)
     assert (spaces.group, spaces.spaces, spaces.current) == ("season", 80, 60)

@@ -11,6 +11,8 @@ import pytest
 
 from parkingd.client.control import client as client_module
 from parkingd.client.control.client import ControlClient
+from parkingd.client.control.connection import Connection
+from parkingd.client.control.target import Target, find_endpoint
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import Reply, Request, encode_reply
@@ -18,6 +20,7 @@ from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
 from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S, until
+from tests.support.remote import TRANSPORTS, control_of
 from tests.support.stand_in import StandIn
 
 
@@ -27,9 +30,10 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
         yield server
 
 
-@pytest.fixture
-def client(server: RunningServer) -> Iterator[ControlClient]:
-    client = ControlClient.connect(server.path, 5)
+@pytest.fixture(params=TRANSPORTS)
+def client(server: RunningServer, request: pytest.FixtureRequest) -> Iterator[ControlClient]:
+    found = find_endpoint(Target(), control_of(server, request.param), 5)
+    client = ControlClient.connect(found.endpoint, 5)
     yield client
     client.close()
 
@@ -114,7 +118,7 @@ def test_a_connection_that_closes_before_the_handshake_is_reopened(tmp_path: Pat
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(path))
         listener.listen()
-        client = ControlClient(path, "gary", 30)
+        client = ControlClient(path, "gary", 30, Connection(path))
         client.send("lot", {})
         accepted, _ = listener.accept()
         assert accepted.recv(1)

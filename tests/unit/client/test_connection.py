@@ -6,6 +6,7 @@ import socket
 import subprocess
 import sys
 from contextlib import closing
+from pathlib import Path
 
 import pytest
 
@@ -30,7 +31,7 @@ def listener(tmp_path):
 
 @pytest.fixture
 def connection(listener):
-    with closing(Connection(listener.getsockname())) as made:
+    with closing(Connection(Path(listener.getsockname()))) as made:
         yield made
 
 
@@ -48,7 +49,9 @@ def test_requests_are_sent_even_if_the_client_reads_no_replies(tmp_path, monkeyp
     monkeypatch.setattr(connection_module, "SEND_WAIT_S", TIMEOUT_S)
     with running(tmp_path) as server:
         server.node.silent = True
-        with closing(ControlClient(server.path, "gary", TIMEOUT_S)) as client:
+        with closing(
+            ControlClient(server.path, "gary", TIMEOUT_S, Connection(server.path))
+        ) as client:
             for number in range(1_000):
                 client.send("where", {"plate": f"CAR{number}"})
             until(lambda: len(server.node.seen) == 1_000)
@@ -65,7 +68,7 @@ def test_the_first_request_reaches_a_router_of_libzmq(tmp_path, monkeypatch):
     """The control socket of version 0.1.0 is such a router."""
     monkeypatch.setattr(connection_module, "SEND_WAIT_S", TIMEOUT_S)
     daemon = Listening(control_socket_path(tmp_path, "default", "gary"))
-    with closing(ControlClient(daemon.path, "gary", TIMEOUT_S)) as client:
+    with closing(ControlClient(daemon.path, "gary", TIMEOUT_S, Connection(daemon.path))) as client:
         client.send("lot", {})
         until(lambda: daemon.verb == "lot")
     daemon.stop()
@@ -116,7 +119,7 @@ def test_a_peer_that_fails_the_handshake_gets_no_request(listener, connection):
 
 def test_a_connection_uses_one_descriptor_and_releases_it(listener):
     before = len(os.listdir("/dev/fd"))
-    with closing(Connection(listener.getsockname())):
+    with closing(Connection(Path(listener.getsockname()))):
         assert len(os.listdir("/dev/fd")) == before + 1
     assert len(os.listdir("/dev/fd")) == before
 
@@ -124,7 +127,8 @@ def test_a_connection_uses_one_descriptor_and_releases_it(listener):
 def test_writing_to_a_closed_connection_does_not_raise_sigpipe(listener):
     program = (
         "import signal, sys; from parkingd.client.control.connection import Connection;"
-        "signal.signal(signal.SIGPIPE, signal.SIG_DFL); made = Connection(sys.argv[1]);"
+        "signal.signal(signal.SIGPIPE, signal.SIG_DFL); from pathlib import Path;"
+        "made = Connection(Path(sys.argv[1]));"
         "made.exchange(30); print(made.is_established, flush=True); input(); made.send(b'request')"
     )
     command = [sys.executable, "-c", program, listener.getsockname()]

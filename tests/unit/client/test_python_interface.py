@@ -27,6 +27,7 @@ from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON_MS, RunningServer, running
 from tests.support.journal_fake import JournalDaemon, event, journal_daemon
 from tests.support.polling import TIMEOUT_S, until
+from tests.support.remote import TRANSPORTS, control_of
 from tests.support.sample_documents import SHOWN
 from tests.support.stand_in import StandIn
 
@@ -47,9 +48,11 @@ def server(tmp_path: Path) -> Iterator[RunningServer]:
         yield server
 
 
-@pytest.fixture
-def lot(server: RunningServer, tmp_path: Path) -> Iterator[parkingd.CarPark]:
-    with parkingd.connect("gary", runtime_dir=str(tmp_path), timeout=TIMEOUT_S) as lot:
+@pytest.fixture(params=TRANSPORTS)
+def lot(server: RunningServer, request: pytest.FixtureRequest) -> Iterator[parkingd.CarPark]:
+    found = control_of(server, request.param)
+    control, token = found["PARKINGD_CONTROL"], found.get("PARKINGD_TOKEN")
+    with parkingd.connect(control=control, token=token, timeout=TIMEOUT_S) as lot:
         yield lot
 
 
@@ -116,7 +119,7 @@ def test_arguments_are_converted_for_the_control_socket(
     lot.remove("ABC 123", dot=("00000000000000ab", 7), reason="counted")
     lot.set("almost-full", 80, clear=70, current=90)
     tracked, entered, removed, changed = server.node.seen
-    assert tracked == Track("ABC 123", 1, bytes.fromhex(ID), NOON_MS)
+    assert dataclasses.replace(tracked, by="") == Track("ABC 123", 1, bytes.fromhex(ID), NOON_MS)
     assert isinstance(entered, AskToEnter)
     assert entered.seen == (7, 0xFE, "gary")
     assert entered.request not in (None, bytes.fromhex(ID))

@@ -50,6 +50,7 @@ COUNTERPARTS = {
         for it in ("days", "hours", "zone", "permit", "holder", "merge")
     },
     "list --reason": "list_add.reason list_plate.reason",
+    "list --request-id": "list_add.request list_plate.request",
     "list --until": "list_add.until list_plate.until",
     "log --follow": "events watch",
     "log --limit": "journal.newest log.limit",

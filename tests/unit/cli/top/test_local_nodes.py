@@ -46,18 +46,18 @@ def test_the_successor_is_a_ready_node_of_the_same_car_park_and_stays(
     nodes.lot = "aa"
     start("another-lot", lot="bb")
     start("another-cluster", cluster="other")
-    assert nodes.socket() == gary
+    assert nodes.endpoint() == gary
     start("beginner", ready=False)
     harry = start("harry")
-    assert nodes.socket() == harry
+    assert nodes.endpoint() == harry
     start("gary")
-    assert nodes.socket() == harry
+    assert nodes.endpoint() == harry
 
 
 def test_a_named_node_has_no_successor(tmp_path: Path, start) -> None:
     gary = control_socket_path(tmp_path, "default", "gary")
     start("harry")
-    assert LocalNodes(gary).socket() == gary
+    assert LocalNodes(gary).endpoint() == gary
 
 
 def test_only_the_given_members_of_the_same_car_park_are_sides(start) -> None:
