@@ -11,18 +11,15 @@ from typing import Any, Final
 
 from parkingd import __version__
 from parkingd.carpark.api.conditions import COUNTED, FLAGS
-from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE
 from parkingd.cli.commands.generic import run_plain, send
 from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
-    EXIT_NO,
     EXIT_TIMED_OUT,
     Session,
     local_document,
 )
 from parkingd.cli.session.private_output import protect_output
-from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import duration_s, parse_next
 from parkingd.client.control.client import CODE_NO_DAEMON
@@ -52,33 +49,15 @@ def run(command: str, session: Session) -> int:
 
 
 def _enter(session: Session) -> int:
-    answer = send(session)
-    session.show(answer)
-    may_be_admitted = WARNING_UNKNOWN_MODE not in answer["warnings"]
-    session.advise(answer["hint"], repeat=may_be_admitted and answer["reason"] in UNDECIDED)
-    return EXIT_DONE if answer["decision"] == "admitted" else EXIT_NO
+    from parkingd.cli.commands.lane import run_enter
+
+    return run_enter(session)
 
 
 def _exit(session: Session) -> int:
-    """Record the exit first. If it matched no car, query the similar plates inside afterwards; that
-    query never changes the exit status.
-    """
-    answer = send(session)
-    if answer["matched"] != "none":
-        return session.emit(answer)
-    replica, seq = answer["dot"]
-    try:
-        unmatched = session.call("unmatched", {"dot": [int(replica, 16), seq]})
-    except Error as error:
-        session.show(answer)
-        session.warn([f"cannot look up similar plates inside: {error.reason}"])
-        return EXIT_DONE
-    alike = [stay for item in unmatched["items"] for stay in item["alike"]]
-    session.show(answer | {"alike": alike})
-    for stay in alike:
-        settle = f"{stay['plate']} is inside. If it was that car: {stay['settle']}"
-        session.advise(settle, repeat=False)
-    return EXIT_DONE
+    from parkingd.cli.commands.lane import run_exit
+
+    return run_exit(session)
 
 
 def _vehicles(session: Session) -> int:
@@ -96,9 +75,12 @@ def _where(session: Session) -> int:
 
 
 def _conflicts(session: Session) -> int:
-    answer = send(session)
-    status = session.emit(answer)
-    if answer["items"]:
+    from parkingd.client.answers import ConflictList
+    from parkingd.client.records import answer_of, as_document
+
+    answer = answer_of(ConflictList, send(session))
+    status = session.emit(as_document(answer))
+    if answer.items:
         session.advise(
             "remove the stay that is wrong; if the car has left, `parkingd-ctl exit PLATE GATE`"
             " closes all its stays",
@@ -134,18 +116,9 @@ def _notify(session: Session) -> int:
 def _cameras(session: Session) -> int:
     if session.args.action is None:
         return session.emit(session.call("cameras", {}))
-    if session.args.action == "try":
-        from parkingd.cli.commands.camera_trial import try_camera
+    from parkingd.cli.commands.camera_trial import show_camera, try_camera
 
-        return try_camera(session)
-    answer = session.call("cameras", {"name": session.args.camera})
-    if not answer["items"]:
-        reason = f"no node knows a camera {session.args.camera!r}"
-        raise UsageError(reason, "`parkingd-ctl cameras` lists them")
-    if session.output != "table":
-        return session.emit(answer)
-    session.write(camera_details(answer))
-    return EXIT_DONE
+    return try_camera(session) if session.args.action == "try" else show_camera(session)
 
 
 def _leave(session: Session) -> int:
@@ -355,13 +328,16 @@ def _version(session: Session) -> int:
     """Show the versions. The client's own version is shown even if no daemon is reachable or the
     target is ambiguous.
     """
-    here: Document = {"version": __version__, "control": CONTROL_VERSION}
+    from parkingd.client.answers import Version
+    from parkingd.client.records import answer_to, as_document
+
+    here = {"version": __version__, "control": CONTROL_VERSION}
     try:
-        answer = session.call("version", {})
+        answer = answer_to(Version, session.call, "version")
     except (Error, UsageError) as error:
         session.show(local_document("Version", here | {"daemon": None}))
         return session.fail(error if isinstance(error, Error) else usage_error(error))
-    session.show(answer | here | {"daemon": answer.get("version")})
+    session.show(as_document(answer) | here | {"daemon": answer.version})
     return EXIT_DONE
 
 

@@ -3,6 +3,8 @@
 from parkingd.carpark.api.commands import ISOLATION_S_MAX
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.times import duration_s
+from parkingd.client.answers import Isolation
+from parkingd.client.records import answer_to, as_document
 from parkingd.errors import UsageError
 from parkingd.formats.documents.printable import printable
 
@@ -10,11 +12,11 @@ from parkingd.formats.documents.printable import printable
 def run_isolate(session: Session) -> int:
     """Start or end the isolation of the node; return the exit status."""
     seconds = _seconds(session.args.time)
-    answer = session.call("isolate", {"duration_s": seconds})
+    answer = answer_to(Isolation, session.call, "isolate", {"duration_s": seconds})
     if session.output != "table":
-        return session.emit(answer)
+        return session.emit(as_document(answer))
     state = f"is cut off from its peers for {seconds} s" if seconds else "is not isolated any more"
-    session.write([f"{printable(answer['node'])} {state}"])
+    session.write([f"{printable(answer.node)} {state}"])
     return EXIT_DONE
 
 

@@ -1,9 +1,8 @@
 """`parkingd-ctl invite` and `parkingd-ctl join`: how another machine becomes a member."""
 
 import time
-from datetime import UTC, datetime
 from functools import partial
-from typing import Any, Final
+from typing import Final
 
 from parkingd.carpark.api.commands import INVITATION_S_MAX
 from parkingd.cli.session.ctl_session import (
@@ -12,10 +11,11 @@ from parkingd.cli.session.ctl_session import (
     Session,
 )
 from parkingd.cli.text.times import duration_s
+from parkingd.client.answers import Candidate, CandidateList, Invitation, Join, MemberList
 from parkingd.client.control.client import CODE_TIMED_OUT
 from parkingd.client.errors import Error
+from parkingd.client.records import answer_to, as_document
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document
 from parkingd.peers.discovery.addresses import is_ip_address
 from parkingd.peers.discovery.static import system_lookup
 from parkingd.peers.secrets.invitation import for_name, joining_command, peer_address
@@ -57,29 +57,31 @@ def run_invite(session: Session) -> int:
     name, valid_s = session.args.node, _seconds(session.args.valid)
     if name is not None:
         check_name("node", name)
-    members = session.call("members", {})
-    states = {item["name"]: item["state"] for item in members["items"]}
+    members = answer_to(MemberList, session.call, "members")
+    states = {item.name: item.state for item in members.items}
     if name is None:
         name = _free_name(set(states))
     elif states.get(name) == "alive":
         raise UsageError(f"a node named {name} is already running", "choose another name")
-    answer = session.call("invite", {"valid_s": valid_s})
+    answer = answer_to(Invitation, session.call, "invite", {"valid_s": valid_s})
     socket = session.socket
     is_service = bool(socket and socket.is_relative_to(SYSTEM_DIR) and has_service())
-    invitation = answer["invitation"]
-    command = partial(joining_command, name, answer["cluster"], invitation, install=is_service)
-    hosts = [host_and_port(address)[0] for address in answer["addresses"]]
+    invitation = answer.invitation
+    command = partial(joining_command, name, answer.cluster, invitation, install=is_service)
+    hosts = [host_and_port(address)[0] for address in answer.addresses]
     warnings = (
         [f"this node listens on {', '.join(hosts)} only, so no other machine can reach it"]
         if all(map(is_loopback, hosts))
         else []
     )
     if session.wants_json:
-        session.show(answer | {"name": name, "command": command(), "warnings": warnings})
+        session.show(
+            as_document(answer) | {"name": name, "command": command(), "warnings": warnings}
+        )
     else:
         session.write([command(asks=True), for_name(invitation, name)])
         session.warn(warnings)
-        until = datetime.fromisoformat(answer["until"]).replace(tzinfo=UTC).astimezone()
+        until = answer.until.astimezone()
         session.note(
             "secret",
             f"run the first line on the other machine before {until:%Y-%m-%d %H:%M}",
@@ -98,32 +100,30 @@ def run_join(session: Session) -> int:
     except (OSError, UnicodeError) as error:
         reason = getattr(error, "strerror", None) or "unknown host"
         raise Error("usage", f"cannot resolve {address.host}: {reason}") from None
-    response = session.call("join", {"host": address.host, "port": address.port})
+    response = answer_to(Join, session.call, "join", {"host": address.host, "port": address.port})
     wanted = {str(Address(host, address.port)) for host in hosts}
     best, state = None, "trying"
     while True:
         try:
-            found = session.call("discover", {})
+            found = answer_to(CandidateList, session.call, "discover")
         except Error as error:
             if error.code != CODE_TIMED_OUT:
                 raise
             return _report_result(session, response, best, state)
-        items = [item for item in found["items"] if item["address"] in wanted]
+        items = [item for item in found.items if item.address in wanted]
         best = min(items, key=_rank, default=None)
-        state = best["state"] if best is not None else "trying"
+        state = best.state if best is not None else "trying"
         is_timed_out = time.monotonic() + POLL_S >= until_s
         if state == "connected" or state in _FINAL_STATES or is_timed_out:
             return _report_result(session, response, best, state)
         time.sleep(POLL_S)
 
 
-def _report_result(
-    session: Session, response: Document, found: dict[str, Any] | None, state: str
-) -> int:
-    name = found["name"] if found is not None else None
+def _report_result(session: Session, response: Join, found: Candidate | None, state: str) -> int:
+    name = found.name if found is not None else None
     if state in _FINAL_STATES:
         raise Error("usage" if state == "self" else state, *_FINAL_STATES[state])
-    document: Document = response | {"name": name, "state": state, "warnings": []}
+    document: dict[str, object] = as_document(response) | {"name": name, "state": state, "warnings": []}
     if state == "connected":
         session.show(document)
         return EXIT_DONE
@@ -134,11 +134,11 @@ def _report_result(
     return EXIT_TIMED_OUT
 
 
-def _rank(item: dict[str, Any]) -> int:
+def _rank(item: Candidate) -> int:
     """Order the addresses of one host name: connected first, then pending, then failed."""
-    if item["state"] == "connected":
+    if item.state == "connected":
         return 0
-    return 2 if item["state"] in _FINAL_STATES else 1
+    return 2 if item.state in _FINAL_STATES else 1
 
 
 def _seconds(text: str) -> int:

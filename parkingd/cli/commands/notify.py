@@ -5,6 +5,8 @@ import sys
 
 from parkingd.cli.commands.generic import given_arguments
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
+from parkingd.client.answers import Change, RecipientList, RecipientRow
+from parkingd.client.records import amended, answer_to, as_document
 from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.errors import UsageError
 from parkingd.formats.lists.source_file import read_text
@@ -21,12 +23,12 @@ def notify(session: Session) -> int:
     if given.action == "add":
         url = _read_url() if given.url in (None, "-") else given.url
         args |= {"url": url} | given_arguments(session)
-    answer = session.call(f"notify_{given.action}", args)
+    answer = answer_to(Change, session.call, f"notify_{given.action}", args)
     if session.output != "table":
-        return session.emit(answer)
+        return session.emit(as_document(answer))
     advice = ": `parkingd-ctl notify test` tries it" if given.action == "add" else ""
-    session.write([session.with_target(answer["what"] + advice)])
-    session.warn(answer["warnings"])
+    session.write([session.with_target(answer.what + advice)])
+    session.warn(answer.warnings)
     return EXIT_DONE
 
 
@@ -45,12 +47,12 @@ def _read_url() -> str:
 
 def _test(session: Session) -> int:
     """Run `notify test`. Returns `EXIT_NO` if there is no recipient, or a delivery has failed."""
-    listed = session.call("recipients", {})
+    listed = answer_to(RecipientList, session.call, "recipients")
     given = session.args.recipient
-    names = [given] if given else [it["name"] for it in listed["items"]]
-    rows = []
+    names = [given] if given else [it.name for it in listed.items]
+    rows: list[RecipientRow] = []
     for name in names:
-        answer = session.call_batch("notify_test", {"name": name})
-        rows += answer["items"]
-    session.emit(listed | {"items": rows})
-    return EXIT_DONE if {it["state"] for it in rows} == {"ok"} else EXIT_NO
+        answer = answer_to(RecipientList, session.call_batch, "notify_test", {"name": name})
+        rows += answer.items
+    session.emit(as_document(amended(listed, items=tuple(rows))))
+    return EXIT_DONE if {it.state for it in rows} == {"ok"} else EXIT_NO

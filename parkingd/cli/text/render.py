@@ -9,6 +9,8 @@ Invariant: untrusted text cannot move the cursor or break a column, because ever
 not printable is escaped.
 """
 
+# ruff: noqa: PLC0415 - a table that needs the classes of answers is loaded when it is printed
+
 import json
 import unicodedata
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -16,7 +18,6 @@ from typing import Any, Final
 
 from parkingd.carpark.api.denials import Denial
 from parkingd.cli.text import colours
-from parkingd.cli.text.camera_table import camera_cells, camera_notes
 from parkingd.cli.text.error_text import shortened
 from parkingd.cli.text.modes import gate_mode_note, source_note, with_admission_note
 from parkingd.cli.text.report_table import GROUP_COLUMNS, group_rows, report_rows
@@ -220,8 +221,7 @@ def as_table(document: Document, colour: bool) -> Iterator[str]:
         yield _decision(document, colour)
         return
     if kind == "ReplicaList":
-        # Its typed answers are slow to import, and no other table needs them.
-        from parkingd.cli.text.replica_table import replica_lines  # noqa: PLC0415
+        from parkingd.cli.text.replica_table import replica_lines
 
         yield from replica_lines(document)
         return
@@ -263,6 +263,8 @@ def _list_table(
     for row in rows:
         yield aligned(row, widths, state if colour else None)
     if kind == "CameraList":
+        from parkingd.cli.text.camera_table import camera_notes
+
         yield from camera_notes(document)
 
 
@@ -522,7 +524,9 @@ def _items(document: Document) -> Iterable[Document]:
     if document["kind"] == "UnmatchedList":
         return [line for item in document["items"] for line in _unmatched(item)]
     if document["kind"] == "CameraList":
-        return [item | camera_cells(item, document["at"]) for item in document["items"]]
+        from parkingd.cli.text.camera_table import camera_rows
+
+        return camera_rows(document)
     if document["kind"] == "Office":
         return [_last_car(gate) | gate for gate in document["gates"]]
     if document["kind"] == "SearchResult":

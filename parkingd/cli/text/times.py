@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Final
 
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of
+from parkingd.formats.documents.document_values import WALL_MS_MAX, end_of_day_ms, ms_of, rfc3339
 from parkingd.system.time_zones import is_ambiguous, machine_zone
 
 _AGO: Final = re.compile(r"(?P<count>[0-9]{1,9}) ?(?P<unit>[smhd])")
@@ -27,10 +27,11 @@ END_FORMS: Final = "2026-12-31 (to the end of that day), 2026-12-31T18:00, 12h o
 FORMS: Final = "15m, 2h, 3d, today, yesterday, 2026-08-01, 2026-08-01T12:30 or 2026-08-01T12:30:00Z"
 
 
-def local_time(text: str) -> str:
-    """Convert a UTC time of a JSON document to local time, in a form that `parse_time` accepts. Any
+def local_time(time: datetime | str) -> str:
+    """Convert a UTC time of an answer to local time, in a form that `parse_time` accepts. Any
     other text is returned unchanged.
     """
+    text = time if isinstance(time, str) else rfc3339(ms_of(time))
     if not _UTC.fullmatch(text):
         return text
     try:

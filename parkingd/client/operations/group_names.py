@@ -2,21 +2,27 @@
 
 from collections.abc import Iterable
 
+from parkingd.client.answers import LaterPeriod, ListedPlate, Lot
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
-from parkingd.formats.documents.document_values import Document
+from parkingd.client.records import answer_to
 
 
 def groups_with_spaces(ask: Ask) -> set[str]:
     """The groups that have reserved spaces or a limit; none if the node does not answer."""
     try:
-        lot = ask("lot", {})
+        lot = answer_to(Lot, ask, "lot")
     except Error:
         return set()
-    return {it["group"] for it in (*lot.get("groups", ()), *lot.get("limits", ()))}
+    return {it.group for it in lot.groups} | {it.group for it in lot.limits}
 
 
-def groups_in(plates: Iterable[Document]) -> set[str]:
+def entries_in(plate: ListedPlate) -> tuple[ListedPlate | LaterPeriod, ...]:
+    """All tickets and blocks of a plate."""
+    return (plate, *plate.later)
+
+
+def groups_in(plates: Iterable[ListedPlate]) -> set[str]:
     """The groups of the tickets of these items of `list`. The group of a block may be its cause."""
-    entries = (entry for it in plates for entry in (it, *it["later"]))
-    return {it["group"] for it in entries if it["group"] and it["access"] != "deny"}
+    entries = (entry for it in plates for entry in entries_in(it))
+    return {it.group for it in entries if it.group and it.access != "deny"}

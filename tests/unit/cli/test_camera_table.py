@@ -1,5 +1,7 @@
 """How `cameras` and `cameras show` look in a terminal."""
 
+from parkingd.client.answers import CameraList
+from parkingd.client.records import answer_of
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.render import as_table
 from parkingd.formats.documents.document_values import Document, envelope
@@ -60,7 +62,7 @@ def test_an_empty_table_says_how_to_add_a_camera() -> None:
 
 
 def test_the_details_show_the_message_without_control_characters() -> None:
-    *lines, message = camera_details(listed(NORTH))
+    *lines, message = camera_details(answer_of(CameraList, listed(NORTH)))
     assert {"last car    2m ago, KAPI314", "heartbeat   every 30s"} <= set(lines)
     assert message.startswith("message     <a>")
     assert "\x1b" not in message
@@ -74,9 +76,9 @@ def test_both_forms_show_how_a_camera_reads_and_what_was_ignored() -> None:
         f"north, last day: {shares}",
         f"  ignored {why}: it stands",
     ]
-    details = set(camera_details(listed(NORTH | day)))
+    details = set(camera_details(answer_of(CameraList, listed(NORTH | day))))
     assert {f"last day    {shares}", f"ignored     {why}: it stands"} <= details
 
 
 def test_the_details_of_a_camera_without_a_heartbeat_show_none() -> None:
-    assert "heartbeat   -" in camera_details(listed(WAITING))
+    assert "heartbeat   -" in camera_details(answer_of(CameraList, listed(WAITING)))

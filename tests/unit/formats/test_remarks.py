@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+from parkingd.client.answers import EndpointRow
+from parkingd.client.records import answer_of
 from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.other_plates import just_read
 from parkingd.carpark.api.outcomes import Change
@@ -65,4 +67,5 @@ def test_a_certificate_is_taken_from_a_remark() -> None:
         {"reason": "any words", "remark": {"values": {"port": "443", "fingerprint": "a" * 64}}},
         {"reason": None},
     ]
-    assert offered_certificates(rows) == {("443", "a" * 64)}
+    reports = [answer_of(EndpointRow, it, is_tolerant=True) for it in rows]
+    assert offered_certificates(reports) == {("443", "a" * 64)}
