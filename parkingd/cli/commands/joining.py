@@ -123,7 +123,11 @@ def _report_result(session: Session, response: Join, found: Candidate | None, st
     name = found.name if found is not None else None
     if state in _FINAL_STATES:
         raise Error("usage" if state == "self" else state, *_FINAL_STATES[state])
-    document: dict[str, object] = as_document(response) | {"name": name, "state": state, "warnings": []}
+    document: dict[str, object] = as_document(response) | {
+        "name": name,
+        "state": state,
+        "warnings": [],
+    }
     if state == "connected":
         session.show(document)
         return EXIT_DONE

@@ -1,9 +1,9 @@
 """How `cameras` and `cameras show` look in a terminal."""
 
-from parkingd.client.answers import CameraList
-from parkingd.client.records import answer_of
 from parkingd.cli.text.camera_table import camera_details
 from parkingd.cli.text.render import as_table
+from parkingd.client.answers import CameraList
+from parkingd.client.records import answer_of
 from parkingd.formats.documents.document_values import Document, envelope
 
 NORTH = {

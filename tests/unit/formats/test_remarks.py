@@ -5,14 +5,14 @@ import json
 
 import pytest
 
-from parkingd.client.answers import EndpointRow
-from parkingd.client.records import answer_of
 from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.other_plates import just_read
 from parkingd.carpark.api.outcomes import Change
 from parkingd.cli.commands.device_trust import offered_certificates
 from parkingd.cli.text.render import as_table, as_tsv
+from parkingd.client.answers import EndpointRow
 from parkingd.client.control.client import error_in
+from parkingd.client.records import answer_of
 from parkingd.core.remarks import code_of
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import decode_reply, encode_reply
