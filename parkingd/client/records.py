@@ -18,7 +18,6 @@ from typing import (
     ClassVar,
     Final,
     Literal,
-    NamedTuple,
     TypeAliasType,
     cast,
     dataclass_transform,
@@ -147,44 +146,43 @@ def answer_of[T: Record](
     return record
 
 
-class _Field(NamedTuple):
-    name: str
-    plain_types: frozenset[type]
-    """The JSON values that need no reader. Most have one of these types."""
-    read: _Reader
-    default: Any
-    hint: Any
-
-
 @cache
 def _record_reader(kind: Any, is_tolerant: bool) -> _Reader:
-    fields = [
-        _Field(name, _plain_types(hint), _reader(hint, is_tolerant), default, hint)
-        for name, hint, default in _declared(kind)
-    ]
+    """A record stores only the fields of its document. It gets the others from its class, unless
+    they have no default there, or a mutable one."""
+    declared = _declared(kind)
+    readers = {name: (_plain_types(hint), _reader(hint, is_tolerant)) for name, hint, _ in declared}
+    needed = [(name, hint, it) for name, hint, it in declared if it is _REQUIRED or it == {}]
 
     def read_record(document: Any) -> object:
-        if not isinstance(document, dict | Mapping):
+        if not isinstance(document, (dict, Mapping)):  # The first is checked faster.
             return _MISFIT
-        record, given = object.__new__(kind), kind._values_in(document)
+        record = object.__new__(kind)
         values = vars(record)
-        for name, plain_types, read, default, hint in fields:
-            value = given.get(name, default)
+        for name, value in kind._values_in(document).items():
+            if name not in readers:
+                continue
+            plain_types, read = readers[name]
             if type(value) in plain_types:
                 values[name] = value
             elif (converted := read(value)) is not _MISFIT:
                 values[name] = converted
-            elif is_tolerant:
-                values[name] = _empty(hint) if default is _REQUIRED else read(default)
-            elif value is _REQUIRED:
-                reason = f"the node's answer {kind.__name__} lacks the field {name!r}"
-                raise NoAnswer("protocol_version", reason, "use a client of the node's version")
-            else:
+            elif not is_tolerant:
                 values[name] = value
+        for name, hint, default in needed:
+            if name not in values:
+                if default is _REQUIRED and not is_tolerant:
+                    raise _incomplete(kind, name)
+                values[name] = _empty(hint)
         values[_DOCUMENT] = document
         return record
 
     return read_record
+
+
+def _incomplete(kind: type, field: str) -> NoAnswer:
+    reason = f"the node's answer {kind.__name__} lacks the field {field!r}"
+    return NoAnswer("protocol_version", reason, "use a client of the node's version")
 
 
 def _alternatives(hint: Any) -> list[Any]:
@@ -197,6 +195,7 @@ def _alternatives(hint: Any) -> list[Any]:
 
 
 def _plain_types(hint: Any) -> frozenset[type]:
+    """The types of the JSON values that need no conversion."""
     return frozenset(it for it in _alternatives(hint) if it in (str, int, float, bool, NoneType))
 
 
@@ -275,7 +274,7 @@ def _time(text: Any) -> object:
 
 
 def _empty(hint: Any) -> object:
-    """The value of a required field that cannot be read."""
+    """The value of a field that cannot be read, and has no default to share."""
     first, *others = _alternatives(hint)
     if NoneType in others:
         return None

@@ -141,12 +141,11 @@ class NodeCalls:
                     return document_of(page, items)
         raise daemon_stopped(self.node)
 
-    async def query(self, command: Command | Direct, deadline_ms: int) -> Outcome | Document:
-        """Run a read of one page for the daemon itself. Returns its outcome, or the body of the
-        reply if the verb has no outcome. The request is neither counted nor limited, and the caller
-        must bound the wait."""
-        results: asyncio.Queue[Outcome | Document] = asyncio.Queue()
-        caller = Caller(lambda page: results.put_nowait(page.body), take_outcome=results.put_nowait)
+    async def query(self, command: Command | Direct, deadline_ms: int) -> Outcome:
+        """Run a read of one page for the daemon itself, and return its outcome. The request is
+        neither counted nor limited, and the caller must bound the wait."""
+        results: asyncio.Queue[Outcome] = asyncio.Queue()
+        caller = Caller(lambda _: None, take_outcome=results.put_nowait)
         self.server.submit_own(caller, command, boot_ms() + deadline_ms)
         return await results.get()
 

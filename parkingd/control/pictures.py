@@ -11,9 +11,10 @@ import mmap
 import os
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Final
+from typing import Final, Protocol, runtime_checkable
 
 from parkingd.carpark.api.document_shapes import PastEvent
+from parkingd.client.lane_answers import Decision
 from parkingd.control.steps import run_in_steps
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import may_be_misreadings
@@ -28,6 +29,19 @@ BODY_BYTES_MAX: Final = 2 * 1024 * 1024
 """The number of bytes that are kept of a message. Its picture must end within them."""
 TOTAL_BYTES_MAX: Final = 3 * 1024 * 1024
 """The memory limit for all pictures, including the messages that are still arriving."""
+
+
+@runtime_checkable
+class Passage(Protocol):
+    """An answer about a car at a gate: a `Decision`, an `Entry` or an `Exit`."""
+
+    @property
+    def plate(self) -> str:
+        """The normalised plate."""
+
+    @property
+    def gate(self) -> int:
+        """The number of the gate."""
 
 
 @dataclass(eq=False, slots=True)
@@ -113,11 +127,9 @@ class Pictures:
         cars = [
             (reading.args, reply)
             for reading, reply in zip(readings, replies, strict=False)
-            if isinstance(reading, Car) and isinstance(reply, dict)
+            if isinstance(reading, Car) and isinstance(reply, Passage)
         ]
-        plates = [
-            reply["plate"] for args, reply in cars if "plate" in reply and not args.get("is_beside")
-        ]
+        plates = [reply.plate for args, reply in cars if not args.get("is_beside")]
         has_all_plates = bool(plates) and len(plates) == len(readings)
         is_one_car = has_all_plates and all(may_be_misreadings(it, plates[0]) for it in plates)
         if not (is_one_car and picture in self._held):
@@ -133,9 +145,9 @@ class Pictures:
             if media_type is None:
                 del self._held[picture]
                 return
-            before = [it for it in self._held if it.gate == reply["gate"]]
-            picture.gate = reply["gate"]
-            picture.is_denial = reply.get("decision") == "denied"
+            before = [it for it in self._held if it.gate == reply.gate]
+            picture.gate = reply.gate
+            picture.is_denial = isinstance(reply, Decision) and reply.decision == "denied"
             picture.is_repeat = bool(before) and may_be_misreadings(before[-1].plate, picture.plate)
             picture.media_type = media_type
             picture.size = len(self._held[picture])

@@ -1,10 +1,13 @@
 """What the node learns of a camera's message, to log it and to show it in `cameras`."""
 
+from collections.abc import Mapping
 from typing import Final
 
 from parkingd.carpark.api.reading_warnings import WARNING_NOTHING_RECORDED
+from parkingd.client.answers import Change, Decision, Entry, Exit
 from parkingd.client.control.client import CODE_DAEMON_STOPPED
 from parkingd.client.errors import Error
+from parkingd.client.records import answer_of
 from parkingd.core.remarks import code_of
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
@@ -22,12 +25,27 @@ _NO_REFUSALS: Final = (
 """The errors that do not count as a refusal of the camera. The camera has stopped waiting, or the
 node is restarting. A cause that lasts, such as a dead relay, has its own warning."""
 
+type CarAnswer = Decision | Entry | Exit | Change
+"""The node's answer to a reading. It is a `Change` if a car has backed out, or is left to another
+node."""
+
+_CLASSES: Final[Mapping[str, type[CarAnswer]]] = {
+    "Decision": Decision,
+    "Entry": Entry,
+    "Exit": Exit,
+}
+
+
+def car_answer(document: Document) -> CarAnswer:
+    """The answer as the class of its kind. Nothing is raised, because the car is recorded."""
+    return answer_of(_CLASSES.get(document.get("kind", ""), Change), document, is_tolerant=True)
+
 
 def contact_of(
-    reader: CameraReader, sender: str, reading: Reading, answer: Document | Error
+    reader: CameraReader, sender: str, reading: Reading, answer: CarAnswer | Error | None
 ) -> DeviceContact:
     """Describe the result of a camera's message, from one of its readings and the node's answer to
-    that reading."""
+    that reading. Only a car has an answer."""
     camera, offset_s = reader.camera, reader.clock_offset_s
     offset_ms = None if offset_s is None else round(offset_s * 1_000)
     contact = DeviceContact(CAMERA, camera.name, sender, clock_offset_ms=offset_ms)
@@ -40,7 +58,8 @@ def contact_of(
             detail="; ".join(filter(None, (answer.reason, answer.hint))),
         )
     if isinstance(reading, Car):
-        plate = answer.get("plate") or ""
+        assert answer is not None
+        plate = "" if isinstance(answer, Change) else answer.plate
         contact = contact._replace(ignored=_ignored(answer))
         return contact._replace(content=Content.CAR, plate=plate, detail=reading.warning)
     if isinstance(reading, Heartbeat):
@@ -51,10 +70,10 @@ def contact_of(
     return contact._replace(content=content, detail=reading.reason, ignored=ignored)
 
 
-def _ignored(answer: Document) -> str:
+def _ignored(answer: CarAnswer) -> str:
     """The key of `IGNORED` for the node's answer to a reading; empty if it was not ignored."""
-    codes = (*answer.get("warnings", ()), answer.get("reason"))
+    codes = (*answer.warnings, answer.reason) if isinstance(answer, Decision) else answer.warnings
     if WARNING_NOTHING_RECORDED in codes:
         return "wrong_way"
-    late = "late" if answer.get("barrier") == "skipped" else ""
+    late = "late" if isinstance(answer, Decision | Exit) and answer.barrier == "skipped" else ""
     return next((it for it in IGNORED if it in codes), late)

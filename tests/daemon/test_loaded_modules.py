@@ -55,7 +55,7 @@ def test_a_node_loads_no_feature_that_is_turned_off(cluster: Cluster, node: Daem
         file.write_text(f'[mqtt]\nbroker = "127.0.0.1:{broker.getsockname()[1]}"\n')
         node.read("devices", "apply", "--yes", str(file))
         until(lambda: "parkingd.devices.mqtt.service" in loaded(node), "MQTT is loaded")
-    assert loaded(node) & NOT_NEEDED == {"paho"}
+    assert loaded(node) & NOT_NEEDED == {"paho", "parkingd.client.answers"}
 
 
 def test_hiding_a_module_does_not_affect_later_imports() -> None:

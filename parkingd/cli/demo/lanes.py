@@ -19,7 +19,9 @@ from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.demo.nodes import NAMES, REQUEST_S_MAX, Nodes
 from parkingd.cli.demo.ports import free_port
 from parkingd.cli.top.ink import Glyphs, Line, Part, line
+from parkingd.client.answers import Decision, Exit
 from parkingd.devices.barriers.stand_in import Received, StandInRelay
+from parkingd.devices.camera_contacts import car_answer
 
 HOST: Final = "127.0.0.1"
 
@@ -151,7 +153,7 @@ class Lanes(Nodes):
         self.call(NAMES[0], "devices_apply", {"file": file})
         self.root()
 
-    def move(self, movement: Movement) -> dict[str, Any]:
+    def move(self, movement: Movement) -> Decision | Exit:
         """Drive a car past its camera, which misreads some plates and repeats a failed post."""
         if movement.request[0] % MISREAD_ONE_IN == 0:
             movement = movement._replace(plate=misread(movement.plate, Random(movement.request)))
@@ -162,19 +164,22 @@ class Lanes(Nodes):
             time.sleep(1)
         return self.post(movement)
 
-    def post(self, movement: Movement) -> dict[str, Any]:
+    def post(self, movement: Movement) -> Decision | Exit:
         """Post one reading to all nodes. Returns the first Exit or admission, or else a denial."""
         ports = [port for name, port in self._ports.items() if name not in self._frozen]
         posts = [self._posts.submit(self._post, port, movement) for port in ports]
-        responses = []
+        responses, denials = [], []
         for post in as_completed(posts):
-            response = post.result()
-            if response.get("kind") == "Exit" or response.get("decision") == "admitted":
-                return response
-            responses.append(response)
-        for response in responses:
-            if "decision" in response:
-                return response
+            responses.append(post.result())
+            match car_answer(responses[-1]):
+                case Exit() | Decision(decision="admitted") as passage:
+                    return passage
+                case Decision() as denial:
+                    denials.append(denial)
+                case _:
+                    pass
+        if denials:
+            return denials[0]
         raise Unexpected(f"no node has recorded {movement.plate}: {responses}")
 
     def _post(self, port: int, movement: Movement) -> dict[str, Any]:

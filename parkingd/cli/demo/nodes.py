@@ -2,12 +2,15 @@
 
 import time
 from collections.abc import Sequence
+from functools import partial
 from typing import Any, Final, NamedTuple
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.client.answers import Digest, ImportResult, Status, Wait
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
+from parkingd.client.records import answer_to
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 
 NAMES: Final = ("larry", "gary", "harry")
@@ -44,8 +47,8 @@ class Nodes:
         self.start_unsynced(*names)
         wanted = [["members", len(NAMES), False], ["synced", 1, True]]
         for name in names:
-            met = self.call(name, "wait", {"conditions": wanted}, CONNECT_S_MAX)["met"]
-            if not met:
+            ask = partial(self.call, name, timeout_s=CONNECT_S_MAX)
+            if not answer_to(Wait, ask, "wait", {"conditions": wanted}).met:
                 raise Unexpected(
                     f"{name} has not synced with the others within {CONNECT_S_MAX:g} s"
                 )
@@ -87,10 +90,10 @@ class Nodes:
     def are_all_alive(self) -> bool:
         """Whether the first running daemon responds, and sees all three as alive."""
         try:
-            status = self._clients[self.running[0]].call("status", {})
+            status = answer_to(Status, self._clients[self.running[0]].call, "status")
         except Error:
             return False
-        return bool(status["members"]["alive"] == len(NAMES))
+        return status.members["alive"] == len(NAMES)
 
     def import_past(self, movements: Sequence[PastMovement], now_ms: int) -> None:
         """Import the movements before the start. Raises Unexpected if one is refused."""
@@ -103,7 +106,8 @@ class Nodes:
             rows.append([line, movement.plate, movement.gate, *times])
         for start in range(0, len(rows), IMPORT_ROWS_MAX):
             piece = rows[start : start + IMPORT_ROWS_MAX]
-            accepted = self.call(NAMES[0], "import_rows", {"rows": piece})["accepted"]
+            ask = partial(self.call, NAMES[0])
+            accepted = answer_to(ImportResult, ask, "import_rows", {"rows": piece}).accepted
             if accepted != len(piece):
                 raise Unexpected(f"{accepted} of {len(piece)} movements were imported")
 
@@ -111,10 +115,9 @@ class Nodes:
         """The state checksum of all replicas. Raises Unexpected if they do not converge."""
         until_s = time.monotonic() + AGREE_S_MAX
         while True:
-            digest = self.call(NAMES[0], "digest", {})
-            groups = digest["items"]
-            if len(groups) == 1 and sorted(groups[0]["nodes"]) == sorted(NAMES):
-                return str(groups[0]["root"])
+            groups = answer_to(Digest, partial(self.call, NAMES[0]), "digest").items
+            if len(groups) == 1 and sorted(groups[0].nodes) == sorted(NAMES):
+                return groups[0].root
             if time.monotonic() >= until_s:
-                summary = ", ".join(f"{each['root'][:8]} on {each['nodes']}" for each in groups)
+                summary = ", ".join(f"{each.root[:8]} on {list(each.nodes)}" for each in groups)
                 raise Unexpected(f"the replicas are not identical: {summary}")

@@ -10,6 +10,7 @@ import secrets
 import threading
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from typing import Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
@@ -18,6 +19,8 @@ from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.demo.nodes import NAMES
 from parkingd.cli.demo.proxy import OfficeProxy
 from parkingd.cli.top.ink import Line, line
+from parkingd.client.answers import UserLink
+from parkingd.client.records import answer_to
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.time.zones import DAY_MS
 from parkingd.formats.lists.import_rows import list_row
@@ -44,7 +47,8 @@ class DemoOffice:
         lanes.call(NAMES[0], "set_title", {"title": "Demo car park"})
         for gate, name in enumerate(GATE_NAMES, 1):
             lanes.call(NAMES[0], "name_gate", {"gate": gate, "name": name})
-        link = lanes.call(NAMES[0], "user_add", {"name": ACCOUNT, "role": "operator"})["link"]
+        account = {"name": ACCOUNT, "role": "operator"}
+        link = answer_to(UserLink, partial(lanes.call, NAMES[0]), "user_add", account).link
         self.proxy = OfficeProxy(lanes.office_ports, self._welcome)
         self.proxy.post("link_accept", link=link.partition("#link=")[2], password=self._password)
         threading.Thread(target=self.proxy.serve_forever, daemon=True).start()

@@ -198,7 +198,7 @@ class Show:
             self._inside.remove(movement.plate)
             self._nodes.move(movement)
             self.left += 1
-        elif self._nodes.move(movement)["decision"] == "admitted":
+        elif self._nodes.move(movement):  # It was admitted.
             self._inside.add(movement.plate)
             self.came += 1
         else:

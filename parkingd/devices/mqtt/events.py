@@ -17,7 +17,9 @@ import threading
 from collections.abc import Iterable
 from typing import Final
 
-from parkingd.formats.documents.document_values import Document
+from parkingd.client.answers import JournalEvent
+from parkingd.client.records import as_document
+from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
 from parkingd.protocol.api.event_types import AT_BARRIER, ENTRIES, EXITS
 
 OWN_TYPES: Final = ("denied", "denials_summarized", "similar_plate")
@@ -50,15 +52,15 @@ class PendingEvents:
         self._pending: dict[str, Document] = {}
         self._published: dict[str, None] = {}
 
-    def add(self, events: Iterable[Document]) -> None:
+    def add(self, events: Iterable[JournalEvent]) -> None:
         """Take new events of the journal. Imported cars are left out: they passed no gate."""
         with self._lock:
             for event in events:
-                if event.get("by") == "import":
+                if event.by == "import":
                     continue
                 id_ = _id(event)
                 if id_ not in self._published:
-                    self._pending.setdefault(id_, self._message(id_, event))
+                    self._pending.setdefault(id_, self._message(id_, as_document(event)))
             _trim(self._pending)
 
     def take(self, *, is_publisher: bool) -> list[Document]:
@@ -114,11 +116,11 @@ def _is_without_plate(event: Document, key: str) -> bool:
     return is_code or key in _WITHOUT_PLATES or isinstance(event[key], int)
 
 
-def _id(event: Document) -> str:
+def _id(event: JournalEvent) -> str:
     """The id of an event, which is the same at every node."""
-    request = event.get("request") if event["type"] in _BY_REQUEST else None
-    cause = request or event.get("dot") or (event["time"], event["seq"])
-    return hashlib.blake2b(json.dumps((event["type"], cause)).encode(), digest_size=16).hexdigest()
+    request = event.request if event.type in _BY_REQUEST else None
+    cause = request or event.dot or (rfc3339(ms_of(event.time)), event.seq)
+    return hashlib.blake2b(json.dumps((event.type, cause)).encode(), digest_size=16).hexdigest()
 
 
 def _trim(by_id: dict[str, Document] | dict[str, None]) -> None:

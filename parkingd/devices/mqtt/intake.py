@@ -16,11 +16,12 @@ from contextlib import suppress
 from typing import Final
 
 from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
+from parkingd.client.answers import Change
 from parkingd.client.errors import Error
 from parkingd.control.calls import Arrival, NodeCalls
 from parkingd.control.pictures import Picture, Pictures
 from parkingd.core.plates.normalization import UNREADABLE
-from parkingd.devices.camera_contacts import contact_of
+from parkingd.devices.camera_contacts import CarAnswer, car_answer, contact_of
 from parkingd.devices.mqtt.availability import Availability
 from parkingd.devices.mqtt.link import Received
 from parkingd.devices.mqtt.topics import matches
@@ -29,7 +30,6 @@ from parkingd.formats.cameras.excerpt import message_excerpt
 from parkingd.formats.cameras.frigate import updates_topic
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import Car, NotUnderstood, PassedOver, Reading
-from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact, Fact
 from parkingd.system.clock import boot_ms, wall_ms
@@ -153,7 +153,7 @@ class CameraIntake:
         replies = await asyncio.gather(*(self._record(it, at_ms) for it in reported))
         for reading, reply in zip(reported, replies, strict=True):
             contact = contact_of(self._reader, SENDER, reading, reply)
-            is_left = isinstance(reply, dict) and reply.get("what") == LEFT_TO_MEMBER.what
+            is_left = isinstance(reply, Change) and reply.what == LEFT_TO_MEMBER.what
             if self._availability.is_offline:  # The node takes any car for a sign of life.
                 contact = contact._replace(content=Content.OFFLINE)
             elif is_left:  # The member reports the car.
@@ -170,13 +170,14 @@ class CameraIntake:
             del self._unread[passage]
         return arrival.is_set()
 
-    async def _record(self, reading: Reading, at_ms: int) -> Document | Error:
+    async def _record(self, reading: Reading, at_ms: int) -> CarAnswer | Error | None:
         """The result for one reading. An error does not affect the other cars of a message."""
         if isinstance(reading, NotUnderstood):
             return Error("usage", reading.reason, reading.hint)
         if not isinstance(reading, Car):
-            return {}
+            return None
         try:
-            return await self._calls.call(reading.verb, reading.broadcast_args, Arrival(at_ms))
+            args = reading.broadcast_args
+            return car_answer(await self._calls.call(reading.verb, args, Arrival(at_ms)))
         except Error as error:
             return error

@@ -19,7 +19,9 @@ from collections.abc import Callable
 from typing import Final
 
 from parkingd.carpark.device_status.signs import free_on_signs
+from parkingd.client.answers import EventList, GateList, Lot, MemberList, Status
 from parkingd.client.errors import Error
+from parkingd.client.records import answer_to, as_document
 from parkingd.control.calls import NodeCalls
 from parkingd.core.lot.devices import Broker
 from parkingd.devices.mqtt.decisions import LastDecisions
@@ -138,7 +140,7 @@ class Publisher:
             self._announcements += 1
             link.publish(self._topics.nodes + self._node, ONLINE, retain=True)
         self._read_journal()
-        members = {it["name"]: it["state"] for it in self._ask("members")["items"]}
+        members = {it.name: it.state for it in answer_to(MemberList, self._call, "members")}
         living = {name for name, state in members.items() if state in ("alive", "suspect")}
         if not (link.flush() and self.is_online):
             return
@@ -166,15 +168,16 @@ class Publisher:
                 self._publish_changes(link, state)
 
     def _is_ready(self) -> bool:
-        return bool(self._ask("status")["ready"])
+        return answer_to(Status, self._call, "status").ready
 
     def _read_journal(self) -> None:
         """Add the next page of the journal to the pending events. Waits up to a second for new
         events, except in the first call, so that publishing starts at once."""
         wait_s = 1 if self._position else 0
-        page = self._ask("journal", {**self._position, "limit": PAGE_LINES, "wait": wait_s})
-        self._position = {"after": page["next"]}
-        self._events.add(page["items"])
+        args = {**self._position, "limit": PAGE_LINES, "wait": wait_s}
+        page = answer_to(EventList, self._call, "journal", args)
+        self._position = {"after": page.next}
+        self._events.add(page.items)
 
     def _declare_offline(self, link: Link, living: set[str]) -> None:
         """Publish that the dead nodes are offline.
@@ -193,18 +196,17 @@ class Publisher:
     def _state(self, nodes: list[str]) -> dict[str, str]:
         """The text of each topic that has a state."""
         topics = self._topics
-        lot = self._ask("lot")
-        gates = self._ask("gates")["items"]
-        state = {topics.free: str(lot["free"]), topics.lot: _text(lot, _LOT_FIELDS)}
-        shown = free_on_signs(
-            lot["state"], lot["free"], lot["free_for_all"], lot["closed_to_visitors"]
-        )
+        lot = answer_to(Lot, self._call, "lot")
+        gates = answer_to(GateList, self._call, "gates")
+        state = {topics.free: str(lot.free), topics.lot: _text(as_document(lot), _LOT_FIELDS)}
+        shown = free_on_signs(lot.state, lot.free, lot.free_for_all, lot.closed_to_visitors)
         state[topics.free_on_signs] = str(shown)
-        status = self._ask("status")
-        state[topics.verdict] = _text(status | status["verdict"], ("state", "warning_codes"))
+        status = answer_to(Status, self._call, "status")
+        verdict = status.verdict.state if status.verdict else None
+        state[topics.verdict] = _text({"state": verdict, "warning_codes": status.warning_codes})
         for gate in gates:
-            number = gate["gate"]
-            state[f"{topics.gates}{number}"] = _text(gate, _GATE_FIELDS)
+            number = gate.gate
+            state[f"{topics.gates}{number}"] = _text(as_document(gate), _GATE_FIELDS)
             if last := self._decisions.by_gate.get(number, {}):
                 state[f"{topics.last_decision}{number}"] = _text(
                     without_plates(last), _DECISION_FIELDS
@@ -212,7 +214,7 @@ class Publisher:
             if self._broker.plates:
                 state[f"{topics.last_plate}{number}"] = _text(last, ("plate",))
         if self._broker.discovery:
-            numbers = [it["gate"] for it in gates]
+            numbers = [it.gate for it in gates]
             topic, content = discovery_message(
                 self._broker, topics, nodes, numbers, had_plates=self._had_plates
             )
@@ -226,9 +228,6 @@ class Publisher:
             if text != self._published.get(topic):
                 link.publish(topic, text, retain=not topic.startswith(self._topics.last_plate))
         self._published = state
-
-    def _ask(self, verb: str, args: dict[str, object] | None = None) -> Document:
-        return self._call(verb, args or {})
 
 
 def _text(document: Document, fields: tuple[str, ...] | None = None) -> str:

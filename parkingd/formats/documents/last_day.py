@@ -16,10 +16,10 @@ Invariant: no plate is stored.
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import starmap
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from parkingd.formats.documents.car_events import DAY_MS, MOVES, count_change
 from parkingd.formats.documents.quarters import GateCount, LotCount
@@ -39,6 +39,22 @@ class Slot:
     exits: Counter[int] = field(default_factory=Counter)
     more: int = 0
     """The net change in occupancy."""
+
+
+class SharedCounts(Protocol):
+    """The answer of the verb ``counts``, as the daemon or a client has it."""
+
+    @property
+    def known_ms(self) -> int | None:
+        """The time from which the nodes have counted."""
+
+    @property
+    def gates(self) -> Sequence[Sequence[int]]:
+        """The fields of each `GateCount`."""
+
+    @property
+    def lot(self) -> Sequence[Sequence[int]]:
+        """The fields of each `LotCount`."""
 
 
 class LastDay:
@@ -100,21 +116,21 @@ class LastDay:
         elif event["type"] in EXITS:
             slot.exits[event["gate"]] += EXITS[event["type"]]
 
-    def take_counts(self, counts: Mapping[str, Any], now_ms: int) -> None:
+    def take_counts(self, counts: SharedCounts, now_ms: int) -> None:
         """Adopt a response of the verb ``counts``, which must be newer than the journal pages."""
         size = QUARTER_MS // self.slot_ms
         corrected: defaultdict[int, Slot] = defaultdict(Slot)
-        for count in starmap(GateCount, counts["gates"]):
+        for count in starmap(GateCount, counts.gates):
             corrected[count.quarter * size].entries[count.gate] += count.entries
             corrected[count.quarter * size].exits[count.gate] += count.exits
         self.peak_excess, grown = 0, 0
-        for change in starmap(LotCount, reversed(counts["lot"])):
+        for change in starmap(LotCount, reversed(counts.lot)):
             corrected[change.quarter * size].more += change.more
             if change.quarter * QUARTER_MS <= now_ms:
                 grown += change.more
                 self.peak_excess = max(self.peak_excess, change.rise - grown)
         begins_ms = (number * self.slot_ms for number in corrected)
-        self._counted_ms = min([counts["known_ms"] or now_ms, *begins_ms])
+        self._counted_ms = min([counts.known_ms or now_ms, *begins_ms])
         for number, own in self._slots.items():
             first = corrected[number - number % size]
             if number % size:

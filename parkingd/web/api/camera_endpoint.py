@@ -12,10 +12,11 @@ from typing import Final
 from urllib.parse import parse_qsl
 
 from parkingd.client.errors import Error
+from parkingd.client.records import as_document
 from parkingd.control.calls import Arrival
 from parkingd.control.pictures import Picture, Pictures, identified
 from parkingd.core.lot.device_tables import gate_of_camera
-from parkingd.devices.camera_contacts import contact_of
+from parkingd.devices.camera_contacts import CarAnswer, car_answer, contact_of
 from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import (
@@ -120,18 +121,18 @@ class CameraEndpoint:
             why = readings[0].reason if isinstance(readings[0], PassedOver) else "it is a heartbeat"
             reason = f"the message reports no car: {why}"
             note = self._answers.note("passed_over", reason, reader.answer)
-            return note, contact_of(reader, request.host, readings[0], {})
+            return note, contact_of(reader, request.host, readings[0], None)
         more = {"cars": list(map(self._as_document, answers))} if len(answers) > 1 else {}
         car, chosen = max(zip(cars, answers, strict=True), key=lambda it: _severity(it[1]))
         contact = contact_of(reader, request.host, car, chosen)
         if isinstance(chosen, Error):
             final = reader.answer if status_of(chosen) < 500 else {}
             return self._answers.refusal(chosen, more={**final, **more}), contact
-        return document({**chosen, **reader.answer, **more}), contact
+        return document({**as_document(chosen), **reader.answer, **more}), contact
 
     async def _outcome(
         self, car: Car | NotUnderstood, arrival: Arrival, turn_ms: int, by: str
-    ) -> Document | Error:
+    ) -> CarAnswer | Error:
         """The reply for one car, or its error. ``turn_ms``: how long the earlier cars of the
         message took, which does not make an `enter` late."""
         if isinstance(car, NotUnderstood):
@@ -139,12 +140,13 @@ class CameraEndpoint:
         if car.verb == "enter":
             arrival = arrival._replace(at_ms=arrival.at_ms + turn_ms)
         try:
-            return await self._answers.acting_as(by).call(car.verb, identified(car), arrival)
+            answers = self._answers.acting_as(by)
+            return car_answer(await answers.call(car.verb, identified(car), arrival))
         except Error as error:
             return error
 
-    def _as_document(self, answer: Document | Error) -> Document:
-        return self._answers.error(answer) if isinstance(answer, Error) else answer
+    def _as_document(self, answer: CarAnswer | Error) -> Document:
+        return self._answers.error(answer) if isinstance(answer, Error) else as_document(answer)
 
 
 def _address_fields(request: Request) -> dict[str, str]:
@@ -160,5 +162,5 @@ def _fit(reading: Reading) -> tuple[int, bool]:
     return worst_first.index(type(reading)), is_own
 
 
-def _severity(answer: Document | Error) -> int:
+def _severity(answer: CarAnswer | Error) -> int:
     return status_of(answer) if isinstance(answer, Error) else 200

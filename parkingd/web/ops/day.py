@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable
 from typing import Final
 
 from parkingd.carpark.api.commands import ReadCounts, ReadJournal
+from parkingd.carpark.api.document_shapes import Counts
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.formats.documents.last_day import COUNTED, LastDay
 from parkingd.protocol.api.event_types import QUARTER_MS
@@ -27,7 +28,7 @@ READ_S: Final = 0.8
 requests. The next request resumes the scan."""
 
 ReadLines = Callable[[ReadJournal], Awaitable[Document]]
-CountsSince = Callable[[ReadCounts], Awaitable[Document | None]]
+CountsSince = Callable[[ReadCounts], Awaitable[Counts | None]]
 """A function that reads the shared counts. It returns None if the node has no counts, and raises
 TimeoutError if the node is still counting, as during a large import."""
 
@@ -76,7 +77,7 @@ class Day:
         except TimeoutError:
             self._served, self._is_complete = self._arrived, False
             return True
-        if not counts:
+        if counts is None:
             return False
         self._cars.take_counts(counts, now_ms)
         self._served, self._is_complete = arrived_before, True

@@ -21,6 +21,7 @@ from parkingd.carpark.api.commands import (
     ReadMembers,
     ReadStatus,
 )
+from parkingd.carpark.api.document_shapes import Counts
 from parkingd.carpark.api.outcomes import GateList, Lot, MemberList, Status
 from parkingd.carpark.device_status.signs import free_on_signs
 from parkingd.formats.documents.disclosure import without_other_plates
@@ -72,7 +73,7 @@ class Backend(Protocol):
     async def read_lines(self, asked: ReadJournal) -> Document:
         """Read one page of the journal. Raises Unanswered."""
 
-    async def read_counts(self, asked: ReadCounts) -> Document | None:
+    async def read_counts(self, asked: ReadCounts) -> Counts | None:
         """Read the counts; None if the node has none. Raises TimeoutError."""
 
     async def scrape(self) -> MetricsInput:

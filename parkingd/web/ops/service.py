@@ -90,16 +90,14 @@ class OpsService:
         assert isinstance(found, EventList), found
         return to_fields(found)
 
-    async def read_counts(self, asked: ReadCounts) -> Document | None:
+    async def read_counts(self, asked: ReadCounts) -> Counts | None:
         """Read the counts; None if the node has none. Raises TimeoutError."""
         found = await self._ask(asked, LINES_S)
         if isinstance(found, Failure) and found.code == ErrorCode.TIMED_OUT:
             raise TimeoutError
-        return to_fields(found) if isinstance(found, Counts) else None
+        return found if isinstance(found, Counts) else None
 
-    async def _ask(
-        self, command: Command | Direct, timeout_s: float = ANSWER_S
-    ) -> Outcome | Document:
+    async def _ask(self, command: Command | Direct, timeout_s: float = ANSWER_S) -> Outcome:
         try:
             async with asyncio.timeout(timeout_s):
                 return await self._calls.query(command, int((timeout_s - GRACE_S) * 1_000))

@@ -171,7 +171,7 @@ def test_barriers_open_while_a_node_is_dead() -> None:
             lanes.kill(gates[0]["owner"])
             for request, enters in enumerate((True, False)):
                 car = Movement("KAPI314", enters, 1 + request, 0, bytes([request + 1]) * 16)
-                assert lanes.move(car)["barrier"] == "opened"
+                assert lanes.move(car).barrier == "opened"
 
             def camera_states() -> list[str]:
                 return [it["state"] for it in lanes.call(lanes.running[0], "cameras", {})["items"]]
@@ -249,7 +249,7 @@ def test_a_link_signs_the_visitor_in_once_and_his_office_survives_any_kill() -> 
                 process.kill()
                 process.wait()
             misread = Movement("KA-PI 310", True, 1, 0, bytes(range(16)))
-            assert lanes.move(misread)["decision"] == "admitted"
+            assert lanes.move(misread).decision == "admitted"
             until(lambda: last_car(1).get("read_as") == "API310", "the misreading is shown")
 
 

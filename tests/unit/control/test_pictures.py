@@ -8,6 +8,7 @@ from urllib.parse import quote_from_bytes
 import pytest
 
 from parkingd.control.pictures import BODY_BYTES_MAX, KEPT_MS, Picture, Pictures
+from parkingd.devices.camera_contacts import car_answer
 from parkingd.formats.cameras.readings import Car
 from parkingd.system.clock import boot_ms
 from tests.unit.formats.cameras.samples import multipart
@@ -31,7 +32,8 @@ class Lane:
         """Each letter is a plate, and only A is denied."""
         picture = Picture(boot_ms())
         cars = [Car("enter", {"request": bytes([id_])})] * len(plates)
-        replies = [{"plate": it, "gate": gate, "decision": "denied" * (it == "A")} for it in plates]
+        decisions = ({"plate": it, "decision": "denied" * (it == "A")} for it in plates)
+        replies = [car_answer({"kind": "Decision", "gate": gate, **it}) for it in decisions]
 
         async def upload() -> None:
             asyncio.get_running_loop().set_exception_handler(lambda _, it: faults.append(it))

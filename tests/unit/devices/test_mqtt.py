@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from parkingd.client.answers import JournalEvent
+from parkingd.client.records import answer_of
 from parkingd.devices.mqtt.decisions import LastDecisions
 from parkingd.devices.mqtt.events import REMEMBERED_MAX, PendingEvents
 from parkingd.devices.mqtt.topics import matches
@@ -13,6 +15,10 @@ from parkingd.formats.cameras.tables import read_cameras
 
 def event(seq: int, kind: str = "entered", **more: object) -> dict[str, object]:
     return {"seq": seq, "time": f"2026-01-01T00:00:{seq % 60:02}Z", "type": kind, **more}
+
+
+def read(events) -> list[JournalEvent]:
+    return [answer_of(JournalEvent, it) for it in events]
 
 
 @pytest.mark.parametrize(
@@ -33,17 +39,17 @@ def test_a_camera_with_an_invalid_filter_is_refused(topic: object) -> None:
 
 def test_the_records_of_one_reading_at_two_nodes_are_one_message() -> None:
     pending = PendingEvents(has_plates=True)
-    pending.add([event(1, request="r", dot=["a", 1]), event(2, request="r", dot=["b", 1])])
+    pending.add(read([event(1, request="r", dot=["a", 1]), event(2, request="r", dot=["b", 1])]))
     assert len(pending.take(is_publisher=True)) == 1
 
 
 def test_a_successor_publishes_only_what_the_broker_has_not_had() -> None:
     first, second = PendingEvents(has_plates=False), PendingEvents(has_plates=False)
     events = [event(n, dot=["a", n]) for n in range(1, 5)]
-    first.add(events)
+    first.add(read(events))
     messages = first.take(is_publisher=True)
     second.on_message(json.dumps(messages[1]).encode())  # Before its own journal has it.
-    second.add([*events, event(5, "warning"), event(6, "denied")])
+    second.add(read([*events, event(5, "warning"), event(6, "denied")]))
     second.on_message(json.dumps(messages[2]).encode())
     second.leave_to_publisher(before=str(events[1]["time"]))
     assert [it["type"] for it in second.take(is_publisher=False)] == ["denied"]
@@ -53,7 +59,7 @@ def test_a_successor_publishes_only_what_the_broker_has_not_had() -> None:
 def test_no_text_that_may_hold_a_plate_is_published() -> None:
     pending = PendingEvents(has_plates=False)
     texts = dict.fromkeys(("plate", "text", "was", "like", "read_as", "reason", "new"), "KA1")
-    pending.add([event(1, "corrected", gate=2, **texts), event(2, "denied", reason="full")])
+    pending.add(read([event(1, "corrected", gate=2, **texts), event(2, "denied", reason="full")]))
     corrected, denied = pending.take(is_publisher=True)
     assert (set(corrected), denied["reason"]) == ({"id", "type", "time", "gate"}, "full")
 
@@ -86,5 +92,5 @@ def test_the_last_plate_of_a_gate_after(events: list[object], plate: str | None)
 
 def test_pending_events_are_bounded() -> None:
     pending = PendingEvents(has_plates=False)
-    pending.add(event(n) for n in range(REMEMBERED_MAX + 10))
+    pending.add(read(event(n) for n in range(REMEMBERED_MAX + 10)))
     assert len(pending.take(is_publisher=True)) == REMEMBERED_MAX

@@ -1,12 +1,21 @@
 """The publisher of MQTT states, with a scripted node and broker."""
 
+import json
+from dataclasses import asdict
 from types import SimpleNamespace
 
+from parkingd.client import answers
+from parkingd.client.records import answer_of
 from parkingd.devices.mqtt.link import Received
 from parkingd.devices.mqtt.publisher import Publisher
 from parkingd.devices.mqtt.topics import Topics
 
 TOPICS = Topics("parkingd")
+
+
+def complete(answer: object) -> dict[str, object]:
+    """A document with every field of the answer."""
+    return json.loads(json.dumps(asdict(answer), default=str))
 
 
 class Echo:
@@ -34,16 +43,14 @@ class Echo:
         return True
 
     def _answer(self, verb: str, _: object) -> dict[str, object]:
-        return {
-            "members": {"items": [{"name": "ann", "state": "alive"}]},
-            "status": {"ready": True, "verdict": {}},
-            "lot": {
-                "free": self._round[0],
-                "state": "open",
-                "free_for_all": None,
-                "closed_to_visitors": False,
-            },
-        }.get(verb, {"items": [], "next": ""})
+        kind, fields = {
+            "members": (answers.MemberList, {"items": [{"name": "ann", "state": "alive"}]}),
+            "status": (answers.Status, {"ready": True}),
+            "lot": (answers.Lot, {"free": self._round[0], "state": "open"}),
+            "gates": (answers.GateList, {}),
+            "journal": (answers.EventList, {}),
+        }[verb]
+        return complete(answer_of(kind, fields, is_tolerant=True))
 
 
 def test_no_state_is_published_until_a_merge_has_settled() -> None:

@@ -1,6 +1,5 @@
 """Scripted nodes with cameras and barriers. Gate 1 leads in, 2 out, 3 both ways; 4 has none."""
 
-from dataclasses import asdict
 from itertools import count
 from typing import Any
 
@@ -8,9 +7,10 @@ from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.commands import ApplyDevices, DeviceTables, ReadCameras, SetRule
 from parkingd.carpark.api.outcomes import CameraList, CameraRow, Change
 from parkingd.core.lot.device_tables import text_of
-from parkingd.devices.camera_contacts import contact_of
+from parkingd.devices.camera_contacts import car_answer, contact_of
 from parkingd.formats.cameras.readings import Car
 from parkingd.formats.cameras.registry import CameraRegistry
+from parkingd.formats.documents.documents import to_document
 from parkingd.protocol.api.device_refusals import CAMERA
 from parkingd.protocol.api.facts import DevicesConfigured
 from parkingd.protocol.api.outcome import Failure
@@ -129,5 +129,6 @@ class Site:
                 self.stage.pass_ms(10)
             answer = box.answer(handle) or it
             assert not isinstance(answer, Failure), answer
-            box.observe(contact_of(reader, "10.9.0.1", it, asdict(answer)))
+            kind, body = to_document(answer)
+            box.observe(contact_of(reader, "10.9.0.1", it, car_answer({"kind": kind, **body})))
         return answer

@@ -5,6 +5,8 @@ import pytest
 from parkingd.carpark.api.commands import AskToEnter, ForgetPlate
 from parkingd.carpark.api.outcomes import Change, Decision
 from parkingd.carpark.readings.car_events import holders
+from parkingd.client.answers import JournalEvent
+from parkingd.client.records import answer_of
 from parkingd.core.events.kinds import Event, Exit
 from parkingd.core.events.terms import Terms
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
@@ -87,6 +89,6 @@ def test_a_holder_is_not_in_the_hash_chain() -> None:
 def test_the_broker_gets_plates_but_no_holder() -> None:
     events = PendingEvents(has_plates=True)
     line = {"seq": 1, "type": "admitted", "time": "2027-01-01T00:00:00.000Z", "dot": ["0a", 1]}
-    events.add([line | {"plate": "AB12", "holder": "Ann"}])
+    events.add([answer_of(JournalEvent, line | {"plate": "AB12", "holder": "Ann"})])
     (message,) = events.take(is_publisher=True)
     assert (message["plate"], "holder" in message) == ("AB12", False)

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from parkingd.carpark.api.document_shapes import Counts
 from parkingd.cli.top.day import day_lines
 from parkingd.cli.top.demo import demo_model
 from parkingd.cli.top.ink import ASCII, UNICODE
@@ -129,7 +130,7 @@ def test_the_shared_counts_decide_each_quarter_and_the_journal_its_minutes() -> 
     gates = [[last, 1, 4, 0, 0, 0, 0], [last - 1, 1, 1, 0, 0, 0, 0], [last - 8, 2, 2, 0, 0, 0, 0]]
     lot = [[last, 4, 4], [last - 1, 1, 1], [last - 8, 2, 2]]
     for _ in range(2):
-        day.take_counts({"known_ms": NOON_MS, "gates": gates, "lot": lot}, NOON_MS)
+        day.take_counts(Counts(NOON_MS, None, gates, lot), NOON_MS)
     traffic = read_traffic(day, NOON_MS)
     assert traffic.gates == ((1, 5, 0, 5, 0), (2, 0, 0, 2, 0))
     levels = traffic.levels(7)[::-1]
@@ -140,7 +141,7 @@ def test_the_peak_is_that_of_the_report_although_no_minute_ended_with_it() -> No
     day, quarter_ms = LastDay(MINUTE_MS), 15 * MINUTE_MS
     last = NOON_MS // quarter_ms - 1
     lot = [[last - 8, 2, 2], [last - 4, 1, 6], [last - 2, 0, 5], [last, -1, 0]]
-    day.take_counts({"known_ms": NOON_MS, "gates": [], "lot": lot}, NOON_MS)
+    day.take_counts(Counts(NOON_MS, None, [], lot), NOON_MS)
     assert read_traffic(day, NOON_MS).peak(2) == 8
 
 

@@ -6,6 +6,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from parkingd.carpark.api.commands import ReadCounts, ReadJournal
+from parkingd.carpark.api.document_shapes import Counts
 from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.web.ops import day as day_module
 from parkingd.web.ops.day import QUARTER_MS, Day
@@ -22,7 +23,7 @@ class Lines:
     def __init__(self, *lines: tuple[int, str, dict[str, Any]], begun_quarters_ago: int = 500):
         self.lines: list[Document] = []
         self.query = 0
-        self.counts: Document | None = None
+        self.counts: Counts | None = None
         self.add((begun_quarters_ago, "lot_founded", {}), *lines)
 
     def add(self, *lines: tuple[int, str, dict[str, Any]]) -> None:
@@ -31,7 +32,7 @@ class Lines:
             time = rfc3339(NOW_MS - quarters * QUARTER_MS)
             self.lines.append({"seq": len(self.lines) + 1, "time": time, "type": kind} | more)
 
-    async def read_counts(self, _: ReadCounts) -> Document | None:
+    async def read_counts(self, _: ReadCounts) -> Counts | None:
         return self.counts
 
     async def read(self, query: ReadJournal) -> Document:
@@ -138,11 +139,12 @@ def test_a_long_journal_is_scanned_over_several_requests_and_each_line_counts_on
 def test_the_shared_counts_replace_the_journal_also_before_a_snapshot_transfer() -> None:
     lines = Lines((1, "snapshot_joined", {}), (0, "entered", {"gate": 1}), begun_quarters_ago=1)
     now = NOW_MS // QUARTER_MS
-    lines.counts = {
-        "known_ms": NOW_MS - QUARTER_MS,
-        "gates": [[now - 3, 2, 3, 1, 0, 0, 0], [now, 1, 1, 0, 0, 0, 0], [now, 2, 0, 0, 5, 0, 0]],
-        "lot": [[now - 3, 2, 3], [now, 1, 1]],
-    }
+    lines.counts = Counts(
+        known_ms=NOW_MS - QUARTER_MS,
+        next_ms=None,
+        gates=[[now - 3, 2, 3, 1, 0, 0, 0], [now, 1, 1, 0, 0, 0, 0], [now, 2, 0, 0, 5, 0, 0]],
+        lot=[[now - 3, 2, 3], [now, 1, 1]],
+    )
     _, document = scan(lines, inside=3)
     assert column(document, "inside", 5) == [None, 2, 2, 2, 3]
     assert column(document, "entries", 4) == [3, 0, 0, 1]
@@ -167,10 +169,10 @@ def test_the_wait_for_other_requests_counts_against_the_time_of_a_request(monkey
 def test_requests_that_wait_together_share_one_later_query_of_the_counts() -> None:
     queries = []
 
-    async def read_counts(query: ReadCounts) -> Document:
+    async def read_counts(query: ReadCounts) -> Counts:
         queries.append(query)
         await asyncio.sleep(0)
-        return {"known_ms": NOW_MS, "gates": [], "lot": []}
+        return Counts(NOW_MS, None, [], [])
 
     async def requests() -> None:
         day = Day(Lines().read, read_counts)
@@ -183,10 +185,10 @@ def test_requests_that_wait_together_share_one_later_query_of_the_counts() -> No
 
 
 def test_a_timeout_of_the_counts_ends_all_waiting_requests_with_the_last_figures() -> None:
-    counts = {"known_ms": NOW_MS, "gates": [[NOW_MS // QUARTER_MS, 1, 3, 0, 0, 0, 0]], "lot": []}
+    counts = Counts(NOW_MS, None, [[NOW_MS // QUARTER_MS, 1, 3, 0, 0, 0, 0]], [])
     answers = [counts, None, counts]
 
-    async def read_counts(_: ReadCounts) -> Document:
+    async def read_counts(_: ReadCounts) -> Counts:
         await asyncio.sleep(0)
         if (answer := answers.pop(0)) is None:
             raise TimeoutError
