@@ -113,6 +113,9 @@ networkPolicy:
   devices: []
   # networkPolicy.attendants are the networks that may reach the office.
   attendants: []
+  # networkPolicy.programs are the labels of pods in this namespace that may reach the office's
+  # port, such as {app: gate}.
+  programs: {}
   # networkPolicy.notificationPorts are TCP ports that the nodes may reach at any address, such as
   # 443 for HTTPS and 587 for SMTP.
   notificationPorts: []

@@ -3,8 +3,10 @@
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.system.deploy.rendering import (
+    K8S,
     LANES,
     NEWEST,
     OLDEST,
@@ -77,6 +79,22 @@ def test_the_policy_opens_only_what_was_named(manifests: list[Manifest]) -> None
         {"to": devices, "ports": [{"protocol": "TCP"}]},
         {"ports": [{"protocol": "TCP", "port": port} for port in (443, 465, 587)]},
     ]
+
+
+def test_the_policy_lets_the_gate_pod_reach_the_office_port_of_each_node() -> None:
+    pod = yaml.safe_load((K8S / "gate-pod.yaml").read_text())
+    kubernetes_validate.validate(pod, NEWEST, strict=True)
+    labels = pod["metadata"]["labels"]
+    policy = {"enabled": True, "programs": labels}
+    made = helm_set(config={"office": "0.0.0.0:9746"}, networkPolicy=policy)
+    assert named(made, "NetworkPolicy")["spec"]["ingress"][-1] == {
+        "from": [{"podSelector": {"matchLabels": labels}}],
+        "ports": [{"protocol": "TCP", "port": "office"}],
+    }
+    nodes = named(made, "StatefulSet")["spec"]
+    urls = pod["spec"]["containers"][0]["env"][0]["value"].split(", ")
+    names = (f"parkingd-{it}.{nodes['serviceName']}" for it in range(nodes["replicas"]))
+    assert urls == [f"https://{name}:9746" for name in names]
 
 
 def test_further_rules_are_appended_to_the_policy() -> None:

@@ -5,9 +5,13 @@ import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
+from contextlib import closing
+from datetime import UTC, datetime
 
 import pytest
 
+import parkingd
+from parkingd.client.control.client import ControlClient
 from tests.support.api import ALERT, CAMERAS, TOKENS, blocks, tokens
 from tests.support.harness import Cluster
 from tests.support.http import Connection
@@ -25,6 +29,7 @@ http {{
     server {{
         listen 127.0.0.1:{port};
         location /parking/ {{ proxy_pass http://127.0.0.1:{api}/; }}
+        location /gone/ {{ return 502; }}
         location /status/ {{ proxy_pass http://{ops}/; }}
     }}
 }}
@@ -81,6 +86,21 @@ def test_a_stream_delivers_each_event_and_its_keepalives(proxy: int) -> None:
 
 def test_the_longest_poll_ends_before_the_timeout_of_the_proxy(proxy: int) -> None:
     assert json.loads(ask(proxy, "/parking/v1/journal?wait=30&plate=NONE1"))["items"] == []
+
+
+def test_the_remote_client_outlives_the_connections_of_the_proxy_and_reads_chunks(
+    proxy: int,
+) -> None:
+    """nginx closes a connection after 1,000 requests. No node is behind its first path."""
+    urls = [f"http://127.0.0.1:{proxy}/{path}" for path in ("gone", "parking")]
+    with parkingd.connect(urls, token=TOKENS["operator"], timeout=TIMEOUT_S) as park:
+        cars = [parkingd.PastCar(f"FAR{it:04}", 1, datetime.now(UTC)) for it in range(5_000)]
+        assert park.import_cars(cars).accepted == len(cars)
+        assert sum(it.plate.startswith("FAR") for it in park.vehicles()) == len(cars)
+        assert {park.version().node for _ in range(1_010)} == {"gary"}
+        with closing(ControlClient.connect(park._connections._endpoint, TIMEOUT_S)) as client:
+            silent = client.call("journal", {"wait": 3, "plate": "NONE1"})  # It is probed.
+        assert silent["items"] == []
 
 
 def test_the_status_page_asks_for_its_data_under_the_sub_path(proxy: int) -> None:

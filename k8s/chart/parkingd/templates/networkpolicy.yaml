@@ -43,6 +43,15 @@ spec:
           port: {{ $port }}
     {{- end }}
     {{- end }}
+    {{- with .Values.networkPolicy.programs }}
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- toYaml . | nindent 14 }}
+      ports:
+        - protocol: TCP
+          port: office
+    {{- end }}
     {{- with .Values.networkPolicy.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

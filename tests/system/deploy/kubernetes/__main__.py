@@ -14,6 +14,7 @@ from pathlib import Path
 
 from tests.system.deploy.kubernetes import image, programs
 from tests.system.deploy.kubernetes.cluster import CGROUPS, Cluster
+from tests.system.deploy.kubernetes.gate_pod import GatePodProcedures
 from tests.system.deploy.kubernetes.lane import LaneProcedures
 from tests.system.deploy.kubernetes.operations import Operations
 from tests.system.deploy.kubernetes.procedures import every_object
@@ -24,6 +25,7 @@ INSIDE = "--inside"
 NAMESPACES = ("unshare", "--mount", "--pid", "--net", "--fork", "--mount-proc", "--kill-child")
 RUNS = {
     "lane": (LaneProcedures, "a lane and the office with Helm"),
+    "program": (GatePodProcedures, "a program in a pod"),
     "strong": (StrongProcedures, "the mode strong"),
     "pods": (Operations, "everything else"),
 }
@@ -41,6 +43,7 @@ def main() -> int | str:
         "--strong", action="store_true", help="only the admission mode strong, with its etcd"
     )
     what.add_argument("--lane", action="store_true", help="only a lane and the office with Helm")
+    what.add_argument("--program", action="store_true", help="only a gate program in a pod")
     arguments = parser.parse_args()
     part = next((flag for flag, is_given in vars(arguments).items() if is_given), "pods")
     refused = programs.refusal()
