@@ -884,6 +884,7 @@ class PastEvent(Record):
     journal: str | None = None
     first: int | None = None
     count: int | None = None
+    cursor: str | None = None
 
 
 class GateEvent(PastEvent):
@@ -1039,6 +1040,13 @@ class JournalEvent(PastEvent):
     seq: int
 
 
+class Hole(Record):
+    """A place in a journal where an unknown number of events may be missing."""
+
+    seq: int
+    reason: str
+
+
 class EventList(ListAnswer[JournalEvent]):
     """One page of the journal."""
 
@@ -1049,7 +1057,8 @@ class EventList(ListAnswer[JournalEvent]):
     journal: str
     moved: tuple[tuple[int, ...], ...] | None = None
     known_since: datetime | None = None
-    snapshot: int | None = None
+    cursor: str | None = None
+    holes: tuple[Hole, ...] | None = ()
     gaps: tuple[tuple[int, ...], ...] | None = None
 
 
@@ -1201,6 +1210,8 @@ class Event(Record):
     warning. It is in ``more`` too."""
     stay_s: int | None = None
     """For ``exited``: how long the car has stayed, if that is known. It is in ``more`` too."""
+    cursor: str | None = None
+    """From `watch`: the position after this event. ``watch(after=cursor)`` resumes on any node."""
 
     @staticmethod
     def _values_in(document: Mapping[str, Any]) -> Mapping[str, Any]:

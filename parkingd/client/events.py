@@ -13,9 +13,11 @@ from parkingd.client.answers import Event, event_of
 from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
-from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
+from parkingd.client.operations.event_stream import follow, with_missed
+from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.values.cursors import Cursor
 
 _log: Final = logging.getLogger("parkingd.client")
 
@@ -76,9 +78,9 @@ class _Reader:
         """False once the program has closed the client or cancelled the call."""
         return not self._connections.is_closed and self._is_wanted()
 
-    def resume_hint(self, seq: int) -> str:
-        """A hint on how to resume at this event."""
-        return f"to resume: watch(after={seq - 1})"
+    def resume_hint(self, position: Cursor) -> str:
+        """A hint on how to resume at this position."""
+        return f"to resume: watch(after={position.text if position.journal else position.seq!r})"
 
 
 def past_events(
@@ -91,9 +93,9 @@ def past_events(
     """The journal's events, oldest first, or its ``limit`` newest. Raises Refused or NoAnswer."""
     reader = _Reader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen)
-    last = _end(reader, journal)
-    pages = journal.pages(0, last) if limit is None else journal.newest(limit, last)
-    return Events(_events_of(reader, pages))
+    end = _end(reader, journal)
+    pages = journal.pages(0, end) if limit is None else journal.newest(limit, end)
+    return Events(_events_of(reader, (with_missed(it._replace(holes=())) for it in pages), 0))
 
 
 def coming_events(
@@ -101,14 +103,20 @@ def coming_events(
     timeout_s: float,
     is_wanted: Callable[[], bool],
     chosen: Selection,
-    after: int | None,
+    after: int | str | None,
     reconnect_s: float,
 ) -> Events:
     """The events after ``after``, or new events, indefinitely. Raises Refused or NoAnswer."""
     reader = _Reader(connections, timeout_s, is_wanted)
-    journal = JournalPages(reader, chosen, reconnect_s)
-    begin = _end(reader, journal) if after is None else after
-    return Events(_events_of(reader, journal.follow(begin)))
+    journal = JournalPages(reader, chosen)
+    if after is None:
+        start = _end(reader, journal).end
+    else:
+        try:
+            start = Cursor("", after) if isinstance(after, int) else Cursor.parse(after, "after")
+        except LocalError as error:
+            raise senseless(error) from None
+    return Events(_events_of(reader, follow(journal, start, reconnect_s), after))
 
 
 def shared_events(pages: Iterator[list[Document]]) -> Events:
@@ -121,11 +129,11 @@ def shared_events(pages: Iterator[list[Document]]) -> Events:
     return Events(map(events_of, chain([next(pages)], pages)))
 
 
-def _end(reader: _Reader, journal: JournalPages) -> int:
+def _end(reader: _Reader, journal: JournalPages) -> Page:
     try:
-        last = journal.end()
+        end = journal.end()
         reader.release()
-        return last
+        return end
     except BrokenPipeError:
         raise error_of(closed()) from None
     except Error as error:
@@ -136,14 +144,16 @@ def _end(reader: _Reader, journal: JournalPages) -> int:
         reader.close()
 
 
-def _events_of(reader: _Reader, pages: Iterable[Page]) -> Iterator[list[Event]]:
+def _events_of(
+    reader: _Reader, pages: Iterable[list[Document]], after: int | str | None
+) -> Iterator[list[Event]]:
     """The events of each page, until the pages end or the reader is closed."""
     try:
         for page in pages:
             reader.release()
             # A reader that starts at 0 has missed nothing: older events have merely expired.
-            gone = [missed_event(page)] if page.missed and page.after else []
-            yield [event_of(each) for each in (*gone, *page.events)]
+            has_expired_start = after == 0 and page and page[0].get("first") == 1
+            yield list(map(event_of, page[1:] if has_expired_start and page[0]["count"] else page))
     except BrokenPipeError:
         return
     except Error as error:

@@ -23,11 +23,10 @@ def restored(cluster: Cluster, node: Daemon, backup: Path) -> Daemon:
     return cluster.start(node.name)
 
 
-def watched(node: Daemon, after: int, count: int) -> tuple[list[str], list[str]]:
-    """The plates of the next entries, and the codes of the notes."""
+def watched(node: Daemon, after: int, count: int) -> list[str]:
+    """The plates of the next entries, and the reasons of the events `missed` among them."""
     answer = node.ctl("watch", "--from", after + 1, "--type", "entered", "--count", count)
-    plates = [json.loads(it).get("plate") for it in answer.out.splitlines()]
-    return plates, [json.loads(it)["code"] for it in answer.err.splitlines()]
+    return [it.get("plate") or it["reason"] for it in map(json.loads, answer.out.splitlines())]
 
 
 def track(node: Daemon, *plates: str) -> int:
@@ -45,10 +44,10 @@ def test_an_old_cursor_neither_replays_nor_skips_after_a_restore(cluster: Cluste
         gary = restored(cluster, gary, backup)
         new = [f"{day}{number}" * 3 for number in range(6)]
         assert cursor < track(gary, *new) < 2**53
-        assert watched(gary, cursor, 6) == (new, [])
+        assert watched(gary, cursor, 6) == ["new_database", *new]
         with parkingd.connect(control=f"ipc://{gary.control}") as park:
             events = park.watch(after=cursor, types=["entered"])
-            assert [it.plate for it in islice(events, 6)] == new
+            assert [it.plate for it in islice(events, 7)] == [None, *new]
             newest = park.log(types=["entered"], limit=7)
             assert [it.plate for it in newest] == ["OLD222", *new]
     assert {it["plate"] for it in gary.read("search", "OLD")["items"]} == {"OLD111", "OLD222"}
@@ -71,7 +70,7 @@ def test_an_old_cursor_goes_on_with_a_new_disk_and_learns_of_the_snapshot(
     larry = cluster.start("larry", *flags)
     until(lambda: "AWAY22" in larry.plates(), "larry has caught up")
     track(larry, "NEW333")
-    assert watched(larry, cursor, 1) == (["NEW333"], ["snapshot"])
+    assert watched(larry, cursor, 1) == ["new_database", "snapshot", "NEW333"]
 
 
 def test_a_restored_member_replays_no_car_that_its_members_still_log(cluster: Cluster) -> None:
@@ -84,7 +83,7 @@ def test_a_restored_member_replays_no_car_that_its_members_still_log(cluster: Cl
     larry = restored(cluster, larry, backup)
     until(lambda: {"SEEN11", "SEEN22"} <= set(larry.plates()), "larry has caught up")
     track(larry, "NEW333")
-    assert watched(larry, cursor, 1) == (["NEW333"], ["snapshot"])
+    assert watched(larry, cursor, 1) == ["new_database", "snapshot", "NEW333"]
     until(lambda: "SEEN11" in larry.ctl("log", "--shared").out, "larry has copied the line")
 
 

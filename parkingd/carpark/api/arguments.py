@@ -20,6 +20,7 @@ from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX
 from parkingd.core.time.zones import ZONE_LENGTH_MAX
 from parkingd.errors import UsageError, WireError
 from parkingd.protocol.api.event_types import EVENT_TYPES
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.protocol.values.limits import (
     DEVICE_FILE_BYTES_MAX,
     EPOCH_SEEN_MAX,
@@ -95,7 +96,17 @@ class Text(NamedTuple):
 
 
 type Form = Literal[
-    "time", "dot", "fence", "types", "cars", "plates", "conditions", "flag", "passage", "cursor"
+    "time",
+    "dot",
+    "fence",
+    "types",
+    "cars",
+    "plates",
+    "conditions",
+    "flag",
+    "passage",
+    "cursor",
+    "journal_cursor",
 ]
 
 
@@ -363,6 +374,7 @@ PLATE_CANDIDATES: Final = Encoded(None, _plate_candidates)
 SEARCH_TEXT: Final = Text(0, None, _search_text)
 NORMALISED_PLATE: Final = Text(1, None, _normalised_plate)
 PAST_CURSOR: Final = Encoded("cursor", _past_key)
+JOURNAL_CURSOR: Final = Encoded("journal_cursor", Cursor.parse)
 PASSAGE: Final = Encoded("passage", _passage)
 REVISION: Final = Number(0, REVISION_MAX)
 ACCESS_NAME: Final = Text(1, access.NAME_LENGTH_MAX, _access_name)

@@ -45,6 +45,7 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api.json_forms import WallMs
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import (
     GATES_MAX,
@@ -680,6 +681,8 @@ class ReadJournal(NamedTuple):
     limit: int
     wait_s: int
     filter: LineFilter
+    cursor: Cursor | None = None
+    """Takes the place of ``after``."""
 
 
 class ReadGroupReport(NamedTuple):
@@ -1013,6 +1016,8 @@ def _prepare_journal(fields: Fields) -> Fields:
     since_ms, until_ms = wanted.since_ms, wanted.until_ms
     if since_ms is not None and until_ms is not None and since_ms >= until_ms:
         raise UsageError("journal: until_ms is not after since_ms")
+    if fields.get("cursor") is not None and fields["after"] is not None:
+        raise UsageError("journal: after and cursor are mutually exclusive")
     return fields | {"filter": wanted}
 
 
@@ -1222,6 +1227,8 @@ VERBS: Final = {verb.name: verb for verb in (
     Verb("journal", ReadJournal, "Read the journal, or wait for new lines by long polling",
          "EventList", _READERS,
          (Argument("after", LINE_SEQ, "The lines after this one: `next` of the previous response"),
+          Argument("cursor", types.JOURNAL_CURSOR,
+                   "In place of `after`: `cursor` of the previous response, from any node"),
           Argument("limit", Number(1, LINES_MAX), "The maximum number of lines", default=LINES_MAX),
           Argument("wait", Number(0, JOURNAL_WAIT_S_MAX), "Seconds to wait for a line",
                    default=0, field="wait_s"),

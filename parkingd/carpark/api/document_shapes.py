@@ -446,6 +446,8 @@ class PastEvent(_AnyEvent, total=False):
     journal: Omitted[str]
     first: Omitted[int]
     count: Omitted[int]
+    cursor: Omitted[str]
+    """In `watch`: the position after this event, which every node understands."""
 
 
 class Event(PastEvent):
@@ -715,6 +717,16 @@ class SearchResult(Outcome):
 
 
 @frozen
+class Hole:
+    """A place in a journal where an unknown number of events may be missing."""
+
+    seq: int
+    """The events are missing up to this number."""
+    reason: str
+    """``snapshot``, ``new_database``, ``expired`` or ``other_node``."""
+
+
+@frozen
 class EventList(Outcome):
     """One page of the journal."""
 
@@ -731,7 +743,9 @@ class EventList(Outcome):
     """``[seq, milliseconds]`` for each item that happened that much later than its ``time``."""
     known_since: Omitted[WallMs] = None
     """With ``after`` 0: where the journal begins, if the period of the request begins earlier."""
-    snapshot: Omitted[int] = None
-    """The last ``snapshot_joined`` up to ``next``, whatever the filter. Its cars have no events."""
+    cursor: Omitted[str] = None
+    """The position after this page, which every node understands."""
+    holes: Omitted[tuple[Hole, ...]] = ()
+    """The places up to ``next`` where the reader may have missed events, whatever the filter."""
     gaps: Omitted[tuple[tuple[int, ...], ...]] = None
     """Without ``after``: ``[after, last]`` for each range of numbers that the journal skips."""

@@ -16,12 +16,13 @@ from operator import itemgetter
 from typing import Any
 
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
-from parkingd.cli.commands.watching import follow_lines, gap_message
+from parkingd.cli.commands.watching import follow_lines, note_missed
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import local_time, parse_time
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
+from parkingd.client.operations.event_stream import follow, with_missed
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
 from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
@@ -99,11 +100,11 @@ def run_log(session: Session) -> int:
 
 def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int:
     args = session.args
-    journal = JournalPages(session, chosen, RECONNECT_S)
-    last = journal.end()
+    journal = JournalPages(session, chosen)
+    end = journal.end()
     journal.corrects_times = lines.form != "jsonl"
     coverage = _Coverage(session)
-    pages: _Pages = _own_pages(session, journal, last, coverage)
+    pages: _Pages = _own_pages(session, journal, end, coverage)
     is_story = chosen.plate is not None and not (args.local or args.follow)
     if is_story:
         pages = [_with_copies(session, chosen, pages, coverage, is_table=lines.form == "table")]
@@ -111,7 +112,7 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
         return status
     if args.follow:
         journal.corrects_times = False
-        return follow_lines(session, journal, last, lines)
+        return follow_lines(session, follow(journal, end.end, RECONNECT_S), lines)
     if not (is_story or args.local) and lines.form == "table" and session.out.isatty():
         with suppress(Error):
             if _copies(session.call_batch, chosen, 1):
@@ -121,13 +122,13 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
 
 
 def _own_pages(
-    session: Session, journal: JournalPages, last: int, coverage: _Coverage
+    session: Session, journal: JournalPages, end: Page, coverage: _Coverage
 ) -> Iterator[list[Document]]:
-    """The events up to sequence number ``last``."""
+    """The events up to ``end``."""
     limit: int | None = session.args.limit
-    for page in journal.pages(0, last) if limit is None else journal.newest(limit, last):
-        if page.missed and page.after:  # A gap before the first page is normal expiry.
-            session.note("missed", *gap_message(page))
+    for page in journal.pages(0, end) if limit is None else journal.newest(limit, end):
+        if page.missed and page.start.seq:  # A gap before the first page is normal expiry.
+            note_missed(session, with_missed(page._replace(holes=()))[0])
         coverage.take_own(page)
         yield page.events
 

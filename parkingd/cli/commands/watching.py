@@ -1,18 +1,31 @@
 """`watch`: follows a daemon's events live, printing them or running a hook for each.
 
-It starts at the next event, or resumes at the sequence number in ``--from``. A slow reader never
+It starts at the next event, or resumes at the position in ``--from``. A slow reader never
 blocks the daemon: its events wait in the daemon's journal.
 """
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
 from parkingd.cli.commands.event_lines import EventLines, chosen_types
 from parkingd.cli.commands.hooks import Hook
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, EXIT_NO, Session
-from parkingd.client.operations.journal_pages import JournalPages, Page, Selection, missed_event
+from parkingd.client.operations.event_stream import MISSED, follow
+from parkingd.client.operations.journal_pages import JournalPages, Selection
 from parkingd.formats.documents.document_values import Document
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.system.exit_signals import exit_on_termination
+
+type Pages = Iterable[list[Document]]
+
+_CAUSES: Final = {
+    "snapshot": "the node has caught up by a snapshot",
+    "new_database": "the node's database was restored or replaced",
+    "expired": "the journal no longer has that time",
+    "other_node": "the position belongs to another journal",
+}
+"""Why an unknown number of events may be missing, by the ``reason`` of the event ``missed``."""
 
 
 def run_watch(session: Session) -> int:
@@ -23,14 +36,16 @@ def run_watch(session: Session) -> int:
     if args.program is not None:
         hook = Hook(args.program, args.kill_after, os.environ, session.note)
     session.connect()
-    journal = JournalPages(session, chosen, args.reconnect)
+    journal = JournalPages(session, chosen)
     try:
-        after = journal.end() if args.first is None else max(0, args.first - 1)
+        start: Cursor = args.first or journal.end().end
+        pages = follow(journal, start, args.reconnect)
         if hook is not None:
-            return _run_hook(session, journal, after, hook)
+            journal.watches_output = False
+            return _run_hook(session, pages, start, hook)
         lines = EventLines("jsonl" if session.wants_json else session.output, session.wants_colour)
         session.write(lines.header())
-        return follow_lines(session, journal, after, lines, args.count)
+        return follow_lines(session, pages, lines, args.count)
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED  # Ctrl-C is the normal way to stop, so no message is printed.
     except BrokenPipeError:
@@ -38,72 +53,67 @@ def run_watch(session: Session) -> int:
 
 
 def follow_lines(
-    session: Session, journal: JournalPages, after: int, lines: EventLines, count: int | None = None
+    session: Session, pages: Pages, lines: EventLines, count: int | None = None
 ) -> int:
     """Print new events as they arrive, and return the exit status. Raises BrokenPipeError once
     they are no longer read."""
-
-    def write_events(events: Sequence[Document]) -> bool:
+    session.out.flush()
+    for events in _limited(pages, count):
+        if lines.form != "jsonl":
+            events = list(_noting_missed(session, events))
         session.write(lines.lines(events))
         session.out.flush()
         session.require_reader()
-        return True
-
-    session.out.flush()
-    return _follow(session, journal, after, count, write_events, lines.form == "jsonl")
+    return EXIT_DONE
 
 
-def _run_hook(session: Session, journal: JournalPages, after: int, hook: Hook) -> int:
-    stops: bool = session.args.stop_on_error
-
-    def run(events: Sequence[Document]) -> bool:
-        for event in events:
-            if not hook.run(event) and stops:
-                session.note("stopped", f"to resume at this event: --from {event['seq']}")
-                return False
-        return True
-
+def _run_hook(session: Session, pages: Pages, start: Cursor, hook: Hook) -> int:
     assert session.endpoint is not None
     hook.set_endpoint(session.endpoint)
-    journal.watches_output = False
+    position = start
     try:
         with exit_on_termination():
-            status = _follow(session, journal, after, session.args.count, run, emit_gaps=False)
+            for events in _limited(pages, session.args.count):
+                for event in _noting_missed(session, events):
+                    if not hook.run(event) and session.args.stop_on_error:
+                        where = session.resume_flag(position, event["seq"])
+                        session.note("stopped", f"to resume at this event: {where}")
+                        return EXIT_NO
+                    if "cursor" in event:
+                        position = Cursor.parse(event["cursor"], "cursor")
     finally:
         if hook.failures:
             session.note("hook_failures", f"{hook.failures} of {hook.runs} runs failed")
-    return EXIT_NO if hook.failures and status == EXIT_DONE else status
+    return EXIT_NO if hook.failures else EXIT_DONE
 
 
-def _follow(
-    session: Session,
-    journal: JournalPages,
-    after: int,
-    count: int | None,
-    consume: Callable[[Sequence[Document]], bool],
-    emit_gaps: bool,
-) -> int:
-    """Pass new events to ``consume`` until it returns False or ``count`` events have come.
-
-    ``emit_gaps``: missed events are passed on as one synthetic event. Otherwise they are reported
-    on standard error.
-    """
-    for page in journal.follow(after):
-        if page.missed and emit_gaps:
-            consume([missed_event(page)])
-        elif page.missed:
-            session.note("missed", *gap_message(page))
-        events = page.events if count is None else page.events[:count]
-        if not consume(events):
-            return EXIT_NO
+def _limited(pages: Pages, count: int | None) -> Iterator[list[Document]]:
+    """The pages up to the event number ``count``. An event of the type `MISSED` does not count."""
+    for events in pages:
         if count is not None:
-            count -= len(events)
-            if count == 0:
-                return EXIT_DONE
-    raise AssertionError("following a journal ends only with an error")
+            for index, event in enumerate(events):
+                count -= event["type"] != MISSED
+                if count == 0:
+                    yield events[: index + 1]
+                    return
+        yield events
 
 
-def gap_message(page: Page) -> tuple[str, str]:
-    """The message and the hint for a gap in the journal."""
-    first, last = page.after + 1, page.after + page.missed
-    return f"missed {page.missed} events, {first} to {last}", "the journal no longer has them"
+def _noting_missed(session: Session, events: Sequence[Document]) -> Iterator[Document]:
+    """The events, except those of the type `MISSED`, which are reported on standard error."""
+    for event in events:
+        if event["type"] == MISSED:
+            note_missed(session, event)
+        else:
+            yield event
+
+
+def note_missed(session: Session, missed: Document) -> None:
+    """Report an event of the type `MISSED` on standard error."""
+    if count := missed["count"]:
+        text = f"missed {count} events, {missed['first']} to {missed['seq']}"
+        session.note(MISSED, text, "the journal no longer has them")
+    else:
+        cause = _CAUSES.get(missed["reason"], missed["reason"])
+        text = f"events up to {missed['seq']} may be missing, because {cause}"
+        session.note(MISSED, text, "`log --shared` lists the cars that the nodes still have")

@@ -538,7 +538,8 @@ def needs_name(command: str, args: argparse.Namespace) -> bool:
     """Whether the user must choose among several local nodes, because the command acts on one of
     them, or reads its own log."""
     given = vars(args)
-    reads_own_log = given.get("first") is not None or given.get("local") or given.get("log")
+    has_number = (first := given.get("first")) is not None and not first.journal
+    reads_own_log = has_number or given.get("local") or given.get("log")
     return command in _ACTS_ON_ONE_NODE or bool(reads_own_log)
 
 

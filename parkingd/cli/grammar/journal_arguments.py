@@ -4,6 +4,7 @@ import argparse
 from typing import Final
 
 from parkingd.errors import UsageError
+from parkingd.protocol.values.cursors import Cursor
 
 SECONDS_MAX: Final = 86_400.0
 RECONNECT_S: Final = 60.0
@@ -26,6 +27,7 @@ HOOK_FIELDS: Final = (
     "gate",
     "reason",
     "request",
+    "cursor",
 )
 """The event fields that a hook receives as environment variables; a missing field is empty."""
 
@@ -38,10 +40,10 @@ def add_watch_flags(parser: argparse.ArgumentParser) -> None:
     """The arguments of `watch`."""
     parser.add_argument(
         "--from",
-        metavar="SEQ",
+        metavar="SEQ|CURSOR",
         dest="first",
-        type=int,
-        help="start at the event with this sequence number; default: the next event",
+        help="start at the event with this sequence number, or on any node after the event with"
+        " this cursor; default: the next event",
     )
     _add_filters(parser)
     parser.add_argument(
@@ -52,8 +54,7 @@ def add_watch_flags(parser: argparse.ArgumentParser) -> None:
         metavar="SECONDS",
         type=float,
         default=RECONNECT_S,
-        help="how long to wait for a stopped daemon to return; 0 exits at once;"
-        f" default: {RECONNECT_S:g}",
+        help=f"how long to wait for a node that answers; 0 exits at once; default: {RECONNECT_S:g}",
     )
     group = parser.add_argument_group(
         "with -- CMD ARG..., which is run once for each event",
@@ -170,7 +171,8 @@ def _add_filters(parser: argparse.ArgumentParser) -> None:
 
 def check_watch(_: str, namespace: argparse.Namespace) -> None:
     """Validate the arguments of `watch`. Raises UsageError."""
-    _check_range("--from", namespace.first, 0, SEQ_MAX)
+    if namespace.first is not None:
+        namespace.first = _start(namespace.first)
     _check_range("--count", namespace.count, 1, COUNT_MAX)
     _check_range("--reconnect", namespace.reconnect, 0, SECONDS_MAX)
     _check_range("--kill-after", namespace.kill_after, 0.1, SECONDS_MAX)
@@ -178,6 +180,16 @@ def check_watch(_: str, namespace: argparse.Namespace) -> None:
         raise UsageError("the program after -- is missing", "watch -- CMD ARG...")
     if namespace.stop_on_error and namespace.program is None:
         raise UsageError("--stop-on-error needs a program to run", "watch --stop-on-error -- CMD")
+
+
+def _start(text: str) -> Cursor:
+    """The position before the first event that ``--from`` asks for."""
+    try:
+        seq = int(text)
+    except ValueError:
+        return Cursor.parse(text, f"--from {text[:32]!r}")
+    _check_range("--from", seq, 0, SEQ_MAX)
+    return Cursor("", max(0, seq - 1))
 
 
 def check_log(_: str, namespace: argparse.Namespace) -> None:

@@ -267,6 +267,7 @@ VERB_ROWS: Final[dict[str, tuple[str, bool, tuple[Row, ...]]]] = {
     "access_confirm": ("Accept the tokens and accounts of a restored backup", False, ()),
     "journal": ("Read the journal, or wait for new lines by long polling", False, (
         ("after", "number", False, "The lines after this one: `next` of the previous response", "none"),
+        ("cursor", "journal_cursor", False, "In place of `after`: `cursor` of the previous response, from any node", "none"),
         ("limit", "number", False, "The maximum number of lines", "1000"),
         ("wait", "number", False, "Seconds to wait for a line", "0"),
         ("since_ms", "time", False, "Lines from this time on", "none"),

@@ -47,6 +47,7 @@ from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.warning_rows import warning_rows
 from parkingd.peers.secrets.masking import masked
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.system.clock import boot_ms
 from parkingd.system.polling import has_hung_up
 from parkingd.system.service import RESTART, for_service
@@ -371,9 +372,14 @@ class Session:
         if not self.is_read():
             raise BrokenPipeError
 
-    def resume_hint(self, seq: int) -> str:
-        """The hint on how to resume `watch` at this sequence number."""
-        return f"to resume from here: --from {seq}"
+    def resume_hint(self, position: Cursor) -> str:
+        """The hint on how to resume `watch` at this position."""
+        return f"to resume from here: {self.resume_flag(position, position.seq + 1)}"
+
+    def resume_flag(self, position: Cursor, seq: int) -> str:
+        """The flag with which `watch` resumes at the event ``seq``, which follows this position. A
+        number is shorter, but only a cursor is valid on other nodes."""
+        return f"--from {position.text if self.is_remote and position.journal else seq}"
 
     @property
     def wants_colour(self) -> bool:

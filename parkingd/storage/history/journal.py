@@ -6,6 +6,9 @@ by slice. If no line matches, the request waits until one arrives or its timeout
 keeps no state for a reader between two requests, so a slow or vanished reader costs nothing. If
 lines after the reader's position have expired, the reply says how many the reader has missed.
 
+A reader that sends a cursor may come from another node (`protocol.values.cursors`). The reply names
+each *hole* that the reader passes: a place where events may be missing, in unknown number.
+
 Lines reach memory when they are on the disk, in order, so that ``last`` and
 ``next`` mean the same after a restart.
 
@@ -18,12 +21,13 @@ import asyncio
 import contextlib
 from collections import deque
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import islice
+from operator import itemgetter
 from typing import Final, Protocol, cast
 
 from parkingd.carpark.api.commands import ReadJournal
-from parkingd.carpark.api.document_shapes import Event, EventList
+from parkingd.carpark.api.document_shapes import Event, EventList, Hole
 from parkingd.core.lot.relay_secrets import without_commands
 from parkingd.core.plates.normalization import may_be_same_car
 from parkingd.core.time.ids import replica_hex
@@ -31,6 +35,7 @@ from parkingd.errors import StorageError
 from parkingd.formats.documents.document_values import Document, dot_document, rfc3339
 from parkingd.protocol.api.event_types import DENIED, SNAPSHOT_JOINED
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
+from parkingd.protocol.values.cursors import Cursor, Published, Unseen
 from parkingd.protocol.values.lines import (
     AHEAD,
     LIKE,
@@ -44,7 +49,7 @@ from parkingd.protocol.values.lines import (
     MovedLines,
     Occurrence,
 )
-from parkingd.storage.history.journal_numbers import Gaps, used_between
+from parkingd.storage.history.journal_numbers import Gaps, seq_of_clock, used_between
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.system.request_errors import fail_request
 
@@ -85,6 +90,8 @@ class _Reader:
 
     handle: int
     request: ReadJournal
+    start: Cursor
+    unseen: Unseen
     position: int
     """The number of the last line that was scanned for this request."""
     found: list[Occurrence]
@@ -92,8 +99,8 @@ class _Reader:
     """How many lines the reader has missed; None: not known yet."""
     begins_ms: int | None = None
     """The wall time at which the journal begins, if the disk has reported it."""
-    snapshot: int | None = None
-    """The last `SNAPSHOT_JOINED` that was scanned."""
+    holes: dict[str, int] = field(default_factory=dict)
+    """The last hole that was scanned, for each reason."""
     until: asyncio.TimerHandle | None = None
     begun_s: float = 0.0
     """When the request arrived, by the clock of the event loop."""
@@ -109,6 +116,7 @@ class JournalReader:
         loop: asyncio.AbstractEventLoop,
         store: Callable[[], LineStore],
         sink: ReplySink,
+        published: Callable[[], Published],
         name: str,
         last_seq: int,
         gaps: Gaps = (),
@@ -118,6 +126,7 @@ class JournalReader:
         self._loop = loop
         self._store = store
         self._sink = sink
+        self._published = published
         self._name = name
         self._gaps = gaps
         self._ring: deque[Occurrence] = deque(maxlen=RING_LINES)
@@ -186,9 +195,13 @@ class JournalReader:
             self._sink.reply(handle, failure)
             return
         after = self._last if request.after is None else request.after
-        reader = _Reader(handle, request, after, [], begun_s=self._loop.time())
-        if after > self._last:  # The position belongs to another node.
-            self._reply(reader, next_=0)
+        given = request.cursor or Cursor(self._name, after)
+        start = given.in_journal(self._name, self._last)
+        unseen = start.unseen(self._published())
+        reader = _Reader(handle, request, start, unseen, start.seq, [], begun_s=self._loop.time())
+        if start != given and not start.is_searching:  # The position has no checkpoint.
+            reader.holes["other_node"] = start.seq
+            self._reply(reader, next_=0 if after > self._last else None)
             return
         self._reading[handle] = reader
         self._advance(reader)
@@ -210,7 +223,8 @@ class JournalReader:
         """Scan the lines that this reader has not seen; then reply, read from disk, or wait."""
         if reader.position + 1 < self._first:
             limit = reader.request.limit - len(reader.found)
-            query = LineQuery(reader.position, self._first - 1, limit, reader.request.filter)
+            wanted = reader.request.filter, reader.unseen
+            query = LineQuery(reader.position, self._first - 1, limit, *wanted)
             self._stop_waiting(reader)
             self._reading[reader.handle] = reader
             reader.slices += 1
@@ -226,16 +240,31 @@ class JournalReader:
             if len(reader.found) >= reader.request.limit:
                 break
             reader.position = line.seq
+            if not reader.unseen.has(line.replica, line.event, line.at_ms):
+                continue
             if line.type == SNAPSHOT_JOINED:
-                reader.snapshot = line.seq
+                reader.holes["snapshot"] = line.seq
             if self._matches(line, reader.request.filter):
                 reader.found.append(line)
-        if reader.found or reader.snapshot or not reader.request.wait_s:
+        is_news = reader.found or reader.start.is_searching or self._holes(reader)
+        if is_news or not reader.request.wait_s:
             self._reply(reader)
         elif reader.until is None:
             del self._reading[reader.handle]
             self._waiting[reader.handle] = reader
             reader.until = self._loop.call_later(reader.request.wait_s, self._reply, reader)
+
+    def _holes(self, reader: _Reader) -> tuple[Hole, ...]:
+        """The holes that the reader has passed, in order. A gap in the numbers is one, because the
+        database before it may have had further lines."""
+        start, holes = reader.start, dict(reader.holes)
+        for before, upto in self._gaps:
+            is_new = (
+                upto >= seq_of_clock(start.time_ms) if start.is_searching else before or start.seq
+            )
+            if is_new and start.seq < upto <= reader.position:
+                holes["new_database"] = upto
+        return tuple(Hole(seq, why) for why, seq in sorted(holes.items(), key=itemgetter(1)))
 
     def _matches(self, line: Occurrence, wanted: LineFilter) -> bool:
         since_ms, until_ms, types, plate = wanted
@@ -271,9 +300,15 @@ class JournalReader:
         if reader.missed is None:
             reader.missed = used_between(self._gaps, reader.position, oldest - 1)
             reader.begins_ms = found.begins_ms
+            if reader.start.is_searching and reader.missed:  # The reader has had most of them.
+                in_memory_ms = self._ring[0].at_ms if found.oldest is None and self._ring else 0
+                if reader.start.time_ms < max(self._before_ms, in_memory_ms):
+                    reader.holes["expired"] = oldest - 1
+                reader.missed = 0
         reader.found += (line for line in found.lines if line.at_ms >= self._before_ms)
         reader.position = max(reader.position, found.upto)
-        reader.snapshot = found.snapshot or reader.snapshot
+        if found.snapshot:
+            reader.holes["snapshot"] = found.snapshot
         is_late = self._loop.time() - reader.begun_s >= READ_S_MAX
         if is_late or len(reader.found) >= reader.request.limit:
             self._reply(reader)
@@ -307,8 +342,9 @@ class JournalReader:
             journal=self._name,
             moved=tuple((line.seq, by_ms) for line in reader.found if (by_ms := _moved_ms(line))),
             known_since=begins_ms if lacks_start else None,
-            snapshot=reader.snapshot,
-            gaps=tuple(self._gaps) if asked.after is None else None,
+            cursor=reader.start.advanced(reader.position, self._published()).text,
+            holes=self._holes(reader),
+            gaps=tuple(self._gaps) if asked.after is None and asked.cursor is None else None,
         )
         self._sink.reply(reader.handle, page)
 

@@ -16,6 +16,7 @@ from parkingd.core.plates.normalization import may_be_same_car, without_region
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS, SNAPSHOT_JOINED
 from parkingd.protocol.history.past.merging import LAST_MOVES, LAST_MS, MOVES, NAMED_LATER
 from parkingd.protocol.history.past.verdicts import VERDICT, placeholder_name
+from parkingd.protocol.values.cursors import ALL_UNSEEN, Unseen
 from parkingd.protocol.values.lines import (
     MOVED,
     SECOND_PLATES,
@@ -84,6 +85,7 @@ class LineQuery:
     upto: int
     limit: int
     filter: LineFilter
+    unseen: Unseen = ALL_UNSEEN
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +99,7 @@ class LineSlice:
     begins_ms: int | None = None
     """The wall time at which the journal begins. Only the first slice of a period has it."""
     snapshot: int | None = None
-    """The last `SNAPSHOT_JOINED` among the scanned lines, whatever the filter."""
+    """The last `SNAPSHOT_JOINED` among the scanned lines that are unseen, whatever the filter."""
 
 
 def _row(line: Occurrence, suffix: str) -> LineRow:
@@ -139,15 +141,25 @@ def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
     first = next_seq(connection, query.after) or query.upto + 1
     last = min(query.upto, first + LINES_READ_MAX - 1)
     where, parameters = filter_conditions(connection, query.filter)
-    conditions = " AND ".join([*where, "seq BETWEEN ? AND ?"])
+    conditions = " AND ".join([*where, _unseen_condition(query.unseen), "seq BETWEEN ? AND ?"])
     sql = f"SELECT * FROM journal WHERE {conditions} ORDER BY seq LIMIT ?"
     with decoding("a line of the journal"):
         rows = connection.execute(sql, [*parameters, first, last, query.limit])
         lines = tuple(map(_published, map(_line, rows)))
     upto = lines[-1].seq if len(lines) == query.limit else last
-    sql = "SELECT max(seq) FROM journal WHERE seq BETWEEN ? AND ? AND type = ?"
-    (snapshot,) = connection.execute(sql, (first, upto, SNAPSHOT_JOINED)).fetchone()
+    sql = "SELECT max(seq) FROM journal WHERE seq BETWEEN ? AND ? AND type = ? AND +at_ms >= ?"
+    values = first, upto, SNAPSHOT_JOINED, query.unseen.since_ms
+    (snapshot,) = connection.execute(sql, values).fetchone()
     return LineSlice(lines, upto, oldest, begins_ms, snapshot)
+
+
+def _unseen_condition(unseen: Unseen) -> str:
+    """The SQL condition that selects the same lines as `Unseen.has`."""
+    cases = "".join(
+        f" WHEN {signed(it):d} THEN event > {seq:d}" for it, seq in unseen.vector.items()
+    )
+    by_dot = f"CASE replica{cases} END" if cases else "NULL"
+    return f"ifnull({by_dot}, +at_ms >= {unseen.since_ms:d})"
 
 
 def next_seq(connection: sqlite3.Connection, after: int) -> int | None:

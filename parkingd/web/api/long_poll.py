@@ -38,13 +38,13 @@ class LongPolls:
         while True:
             page = await self._page(args | {"wait": 0})
             page["missed"] = missed = missed + page["missed"]
-            notes |= {key: page[key] for key in ("known_since", "snapshot") if key in page}
+            if "known_since" in page:
+                notes["known_since"] = page["known_since"]
             page |= notes
-            if page["items"] or page["next"] != page["last"] or loop.time() >= until_s:
+            has_news = page["items"] or "holes" in page or page["next"] != page["last"]
+            if has_news or loop.time() >= until_s:
                 break
-            if isinstance(after := args.get("after"), int) and after > page["last"]:
-                break  # The position belongs to another node.
-            args = args | {"after": page["next"]}
+            args = args | {"after": None, "cursor": page["cursor"]}
             with suppress(TimeoutError):
                 async with asyncio.timeout_at(until_s):
                     await self._wait_beyond(page["next"])

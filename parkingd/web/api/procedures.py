@@ -19,13 +19,14 @@ from parkingd.client.operations import searches
 from parkingd.client.operations.asking import Ask, TakeItems
 from parkingd.client.operations.bulk_removal import remove_all
 from parkingd.client.operations.export import export, export_list
-from parkingd.client.operations.journal_pages import JournalScan, Page, Selection
+from parkingd.client.operations.journal_pages import JournalScan, Page, Selection, page_of
 from parkingd.client.operations.traffic_report import report
 from parkingd.control.calls import Arrival
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcome import TOO_LATE
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.system.clock import boot_ms
 from parkingd.web.api.answers import Answers, document
 from parkingd.web.api.list_preview import list_preview
@@ -110,19 +111,18 @@ def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document:
 
 
 def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document:
-    if clash := given.keys() & {"after", "limit", "wait"}:
+    if clash := given.keys() & {"after", "cursor", "limit", "wait"}:
         raise UsageError(f"newest and {min(clash)} are mutually exclusive")
     args = checked_arguments("journal", given)
     chosen = Selection._make(args[name] for name in Selection._fields)
 
-    def fetch(after: int | None, limit: int, wait_s: int) -> Page:
-        it = ask("journal", chosen.arguments(after, limit, wait_s))
-        page = Page(it["items"], after or 0, it["next"], it["missed"], it["last"], it["journal"])
-        return page._replace(known_since=it.get("known_since"), gaps=it.get("gaps", ()))
+    def fetch(after: Cursor | None, limit: int, wait_s: int) -> Page:
+        answer = ask("journal", chosen.arguments(after, limit, wait_s))
+        return page_of(answer, after)._replace(events=answer["items"])
 
     journal = JournalScan(fetch)
-    last = journal.end()
-    page = next(journal.newest(args["newest"], last))
+    page = next(journal.newest(args["newest"], journal.end()))
+    last = page.last
     body = {"items": page.events, "next": last, "last": last, "missed": 0, "journal": page.journal}
     if page.known_since:
         body["known_since"] = page.known_since

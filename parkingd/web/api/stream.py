@@ -22,10 +22,12 @@ from contextlib import suppress
 from typing import Any, Final
 
 from parkingd.client.errors import Error
-from parkingd.client.operations.journal_pages import Page, missed_event
+from parkingd.client.operations.event_stream import with_missed
+from parkingd.client.operations.journal_pages import Page, page_of
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import API, Document
 from parkingd.formats.documents.time_corrections import wall_ms_of
+from parkingd.protocol.values.cursors import Cursor
 from parkingd.web.api.openapi import EVENT_ID_PATTERN
 
 BEGUN_ANEW: Final = "begun_anew"
@@ -81,12 +83,12 @@ class EventStream:
                 self._take(await self._page(WAIT_S))
 
     def _take(self, page: Page) -> None:
-        events, after = page.events, page.next_after
-        if self._journal not in ("", page.journal) or page.last < page.after:
+        if not page.start.seq:  # From 0 nothing is missed: older events have expired.
+            page = page._replace(missed=0)
+        events, after = with_missed(page), page.end.seq
+        if self._journal not in ("", page.journal) or page.last < page.start.seq:
             events, after = [reset := _reset_event(page)], page.last
             self._args["since_ms"] = wall_ms_of(reset)  # This node may still be catching up.
-        elif page.missed and page.after:  # From 0 nothing is missed: older events have expired.
-            events = [missed_event(page), *events]
         if isinstance(since_ms := self._args.get("since_ms"), int):  # The clock may be set back.
             self._args["since_ms"] = min(since_ms, wall_ms_of({"time": page.at}))
         blocks = [_block(page.journal, each) for each in events]
@@ -95,18 +97,8 @@ class EventStream:
 
     async def _page(self, wait_s: int) -> Page:
         found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})
-        shared = {"kind": "Event", **{name: found[name] for name in ("api", "node", "at")}}
         after = self._args.get("after")
-        return Page(
-            [shared | event for event in found["items"]],
-            after if isinstance(after, int) else found["next"],
-            found["next"],
-            found["missed"],
-            found["last"],
-            found["journal"],
-            found["node"],
-            found["at"],
-        )
+        return page_of(found, Cursor("", after) if isinstance(after, int) else None)
 
 
 def _reset_event(page: Page) -> Document:

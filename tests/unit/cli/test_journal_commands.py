@@ -115,6 +115,7 @@ def test_a_lagging_reader_is_notified_of_missed_events(ctl: Ctl, daemon: Journal
     daemon.events += [event(seq) for seq in range(8, 11)]
     told = ctl("watch", "--from", "3", "--count", "2", "--json").objects
     assert told[0] | {"at": 0} == {
+        "reason": "expired",
         "api": "parkingd/v1",
         "kind": "Event",
         "node": "gary",

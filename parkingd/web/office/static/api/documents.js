@@ -289,6 +289,7 @@
  * @property {string} [journal]
  * @property {number} [first]
  * @property {number} [count]
+ * @property {string} [cursor]
  * @property {string} [inside_since]
  * @property {string} [used_since]
  * @property {string} [barrier]
@@ -571,6 +572,7 @@
  * @property {string} [journal]
  * @property {number} [first]
  * @property {number} [count]
+ * @property {string} [cursor]
  */
 
 /**
@@ -888,7 +890,14 @@
  * @property {string} [journal]
  * @property {number} [first]
  * @property {number} [count]
+ * @property {string} [cursor]
  * @property {number} seq
+ */
+
+/**
+ * @typedef {object} Hole
+ * @property {number} seq
+ * @property {string} reason
  */
 
 /**
@@ -904,7 +913,8 @@
  * @property {string} journal
  * @property {Array<Array<number>>} [moved]
  * @property {string} [known_since]
- * @property {number} [snapshot]
+ * @property {string} [cursor]
+ * @property {Array<Hole>} [holes]
  * @property {Array<Array<number>>} [gaps]
  */
 

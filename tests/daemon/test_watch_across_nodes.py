@@ -1,0 +1,111 @@
+"""`watch` is one stream across nodes: it skips no event in silence, and its cursors resume it."""
+
+import json
+import shutil
+import threading
+from collections import Counter
+from datetime import UTC, datetime, timedelta
+from itertools import count, islice
+
+import pytest
+
+import parkingd
+from tests.support.harness import Cluster, ctl_plain
+from tests.support.polling import TIMEOUT_S, until
+from tests.support.remote import RemoteSite
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module")
+def site(shared_cluster: Cluster) -> RemoteSite:
+    return RemoteSite(shared_cluster, "gary", "harry", "larry")
+
+
+def plates_until(events, last):
+    """The plates up to this one. An event of the type `missed` appears as its reason."""
+    found = []
+    while last not in found:
+        event = next(events)
+        found.append(event.plate or event.reason)
+    return found
+
+
+@pytest.mark.parametrize("fault", ["kill", "freeze", "stop"])
+def test_a_stream_has_each_car_once_through_the_loss_of_its_node(site, fault):
+    written, is_over = [], threading.Event()
+
+    def write():
+        for number in count():
+            if is_over.is_set():
+                return
+            written.append(writer.track(f"{fault}{number}", 1).plate)
+
+    with site.connect() as writer, site.connect("read") as reader:
+        events = reader.watch(types=["entered"])
+        thread = threading.Thread(target=write)
+        thread.start()
+        seen = plates_until(events, f"{fault.upper()}20")
+        with site.lost("gary", fault):
+            seen += [it.plate for it in islice(events, len(written) + 20)]
+            is_over.set()
+            thread.join()
+        written.append(writer.track(f"{fault}END", 1).plate)
+        seen += plates_until(events, written[-1])
+    assert Counter(seen) == Counter(written)
+
+
+def test_a_cursor_gets_old_and_late_events_from_another_node(site, monkeypatch, tmp_path):
+    gary, larry = site.nodes["gary"], site.nodes["larry"]
+    with site.connect("read", ["gary"]) as reader:
+        events = reader.watch(types=["entered"])
+        gary.read("isolate", "60s")
+        larry.read("track", "LATE11", 1)  # It is older than the cursor, and unknown to gary.
+        gary.read("track", "SEEN22", 1)
+        cursor = next(events).cursor
+    yesterday = datetime.now(UTC) - timedelta(days=1)
+    (cars := tmp_path / "cars.csv").write_text(f"plate,gate,since\nOLD333,1,{yesterday}\n")
+    larry.read("import", cars)
+    gary.read("isolate", "off")
+    until(lambda: "SEEN22" in larry.plates(), "the partition has ended")
+    larry.read("track", "NEW444", 1)
+    for name, value in site.environment("read", ["larry", "harry"]).items():
+        monkeypatch.setenv(name, value)
+    words = "watch", "--json", "--type", "entered", "--timeout", TIMEOUT_S, "--from"
+    lines = list(map(json.loads, ctl_plain(*words, cursor, "--count", 3).out.splitlines()))
+    assert [it["plate"] for it in lines] == ["LATE11", "OLD333", "NEW444"]
+    assert ctl_plain(*words, lines[0]["seq"]).status == 2, "a number is valid on one node"
+    again = ctl_plain(*words, lines[0]["cursor"], "--count", 1)
+    assert again.document["plate"] == "OLD333"
+    failed = ctl_plain(*words, cursor, "--stop-on-error", "--", "grep", "-q", "LATE11")
+    assert f"--from {lines[0]['cursor']}" in failed.err
+
+
+def test_a_replaced_machine_is_a_missed_event(cluster):
+    gary, larry = cluster.start_all("gary", "larry")
+    with parkingd.connect(control=f"ipc://{larry.control}", timeout=TIMEOUT_S) as park:
+        events = park.watch(types=["entered"])
+        larry.read("track", "SEEN11", 1)
+        last = next(events)
+        larry.stop()
+        shutil.rmtree(cluster.data_dir("larry"))
+        gary.read("track", "AWAY22", 1)
+        larry = cluster.start("larry")
+        larry.wait_for("members=2", "synced")
+        larry.read("track", "NEW333", 1)
+        resumed = (park.watch(after=it, types=["entered"]) for it in (last.cursor, last.seq))
+        for stream in (events, *resumed):
+            assert plates_until(stream, "NEW333") == ["new_database", "snapshot", "NEW333"]
+    with parkingd.connect(control=f"ipc://{gary.control}", timeout=TIMEOUT_S) as park:
+        events = park.watch(after=last.cursor, types=["entered"])
+        assert plates_until(events, "NEW333") == ["AWAY22", "NEW333"]
+
+
+def test_log_has_the_cars_of_a_node_that_is_synced(cluster, tmp_path):
+    gary, larry = cluster.start_all("gary", "larry")
+    larry.stop()
+    (cars := tmp_path / "cars.csv").write_text("plate\n" + "".join(f"K{n}\n" for n in range(600)))
+    gary.read("import", cars, "--gate", 1)
+    larry = cluster.start("larry")
+    larry.wait_for("members=2", "synced")
+    assert larry.ctl("log", "--type", "entered").out.count("\n") == 600
