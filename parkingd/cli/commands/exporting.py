@@ -25,11 +25,11 @@ _EMPTY_LOG: Final = (
 
 def run_export(session: Session) -> int:
     """Run the command and return the exit status."""
-    client = session.connect()
     chosen = session.args.format or ("jsonl" if session.output in ("json", "jsonl") else "csv")
     is_log, is_csv = session.args.log, chosen == "csv"
     header = [csv_header(is_log=is_log)] if is_csv else []
     unlisted = [] if is_log else unlisted_cars(session.call_batch)
+    client = session.connect()
     id_ = client.send("log" if session.args.log else "vehicles", {}, daemon_s(session.timeout_s))
     count = 0
     while True:

@@ -575,11 +575,11 @@ EXIT_STATUS: Final = (
     ("0", "done, admitted, or the answer is yes"),
     ("1", "denied, the answer is no, or the output could not be written"),
     ("2", "invalid command line"),
-    ("3", "no daemon is running"),
+    ("3", "no daemon is running, or no node is reachable"),
     ("4", "timed out"),
     ("5", "not found"),
     ("6", "refused by the daemon"),
-    ("7", "not permitted"),
+    ("7", "not permitted, or a wrong token, role or certificate"),
     ("70", "a bug in this command"),
     ("130", "interrupted"),
 )

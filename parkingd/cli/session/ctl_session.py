@@ -176,7 +176,8 @@ class Session:
             raise self._unreachable
         if self._client is None:
             self.endpoint = self.endpoint or self._find_endpoint()
-            self._client = ControlClient.connect(self.endpoint, timeout_s or self.timeout_s)
+            timeout_s = self.timeout_s if timeout_s is None else timeout_s
+            self._client = ControlClient.connect(self.endpoint, timeout_s)
         return self._client
 
     def greet(self) -> None:
@@ -256,10 +257,8 @@ class Session:
         fails at once instead, so that its script can turn to another node."""
         if not self.is_remote or error is self._unreachable:
             return False
-        from parkingd.carpark.api.commands import VERBS  # noqa: PLC0415 - too slow for a start
-
-        is_repeatable = "request" in args or verb in _IMPORTS or not VERBS[verb].changes
-        repeated = TRANSIENT if is_repeatable else TRANSIENT - UNCERTAIN
+        may_double = error.code in UNCERTAIN and not _is_repeatable(verb, args)
+        repeated = () if may_double else TRANSIENT
         if is_retried := retries.pause_after(error, self._client, repeated):
             self.close()
         return is_retried
@@ -456,6 +455,12 @@ class Session:
             f"retry with --request-id {self.request_id.hex()}, here or on another node:"
             " it takes effect only once, however often it is sent"
         )
+
+
+def _is_repeatable(verb: str, args: Mapping[str, object]) -> bool:
+    from parkingd.carpark.api.commands import VERBS  # noqa: PLC0415 - too slow for every start
+
+    return "request" in args or verb in _IMPORTS or not VERBS[verb].changes
 
 
 def local_document(kind: str, body: Document, node: str | None = None) -> Document:

@@ -13,9 +13,13 @@ import pytest
 
 import parkingd
 from parkingd.client.control.remote import nodes, probe
+from parkingd.client.control.remote.link import tls_context
 from parkingd.formats.control.control_http import CONTENT_TYPE
+from parkingd.peers.secrets.authority import Authority
+from parkingd.peers.transport.curve import key_pair
 from parkingd.protocol.api.outcome import Failure
 from tests.support.api import TOKENS
+from tests.support.certificates import make_certificate
 from tests.support.control_fake import RunningServer, running
 from tests.support.harness import ctl_plain
 from tests.support.polling import TIMEOUT_S, until
@@ -149,6 +153,12 @@ def test_a_write_that_may_have_had_its_effect_says_so_when_no_node_is_left(close
     assert "retry with --request-id" in failed.err
 
 
+@pytest.mark.parametrize("line", ["export", "vehicles", "list export", "top --once"])
+def test_a_read_moves_on_too(gary: RunningServer, line: str) -> None:
+    with responding(FAULTS["killed"]) as killed:
+        assert ctl([killed, serve_http(gary)], *line.split()).status == 0
+
+
 def test_an_import_sends_its_unanswered_batches_to_the_next_node_in_order(
     gary: RunningServer, other: RunningServer, tmp_path: Path
 ) -> None:
@@ -167,6 +177,12 @@ def test_an_import_sends_its_unanswered_batches_to_the_next_node_in_order(
     sent = [getattr(it, "rows", ()) for it in (*first.seen, *gary.node.seen)]
     assert gary.node.seen
     assert [row.plate for rows in sent for row in rows] == plates
+
+
+def test_a_wait_without_time_checks_once(gary: RunningServer) -> None:
+    with parkingd.connect(serve_http(gary)) as park, suppress(parkingd.NoAnswer):
+        park.wait("synced", timeout=0)
+    until(lambda: gary.node.seen, "the node has the request")
 
 
 def test_a_client_that_gives_up_abandons_its_wait(gary: RunningServer) -> None:
@@ -258,6 +274,18 @@ def test_an_address_with_https_never_gets_the_token_in_clear_text() -> None:
             nodes.RemoteNodes(url, {"PARKINGD_TOKEN": TOKEN}).connect(0.1)
         with listener.accept()[0] as client:
             assert TOKEN.encode() not in client.recv(65_536)
+
+
+def test_only_a_car_parks_own_authority_may_certify_another_host_name(tmp_path: Path) -> None:
+    own = Authority(key_pair(bytes(32))).certificate
+    other = make_certificate(tmp_path, "other").path.read_bytes()
+
+    def checks_name(authorities: bytes) -> bool:
+        (file := tmp_path / "ca.crt").write_bytes(authorities)
+        return tls_context(str(file)).check_hostname
+
+    assert list(map(checks_name, (own, other, own + other))) == [False, True, True]
+    assert tls_context(None).check_hostname
 
 
 def test_a_local_command_loads_nothing_of_the_remote_client(gary: RunningServer) -> None:

@@ -6,6 +6,7 @@ import socket
 import ssl
 import time
 from collections.abc import Iterable
+from pathlib import Path
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
@@ -13,6 +14,7 @@ import h11
 
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_http import AUTHORITY_PREFIX
+from parkingd.system.tls import client_context
 
 READ_BYTES: Final = 65_536
 
@@ -55,7 +57,7 @@ def parse_address(url: str) -> Address:
 def tls_context(ca_file: str | None) -> ssl.SSLContext:
     """A context that trusts only this file, or else the system's authorities. Raises UsageError."""
     try:
-        context = ssl.create_default_context(cafile=ca_file)
+        context = client_context(ca_file=Path(ca_file) if ca_file else None)
     except OSError as error:
         why = "it has no certificate" if isinstance(error, ssl.SSLError) else error.strerror
         hint = "give the file that a node's office serves as /ca.crt"

@@ -48,8 +48,9 @@ class RemoteNodes:
 
     def connect(self, timeout_s: float) -> HttpConnection:
         """A connection to the first node that accepts one, beginning with the one in use. Raises
-        Error."""
-        until_s, share_s = time.monotonic() + timeout_s, ANSWER_S
+        Error. A `wait` without time left still checks once, so it gets the time of a probe."""
+        share_s = ANSWER_S
+        until_s = time.monotonic() + (timeout_s if timeout_s > 0 else share_s)
         faults: dict[str, OSError] = {}
         while True:
             for _ in self._nodes:
