@@ -22,8 +22,7 @@ from parkingd.client.lane_answers import UnmatchedExit as UnmatchedExit
 from parkingd.client.lane_answers import UnmatchedList as UnmatchedList
 from parkingd.client.lane_answers import Vehicle as Vehicle
 from parkingd.client.lane_answers import VehicleList as VehicleList
-from parkingd.client.records import Record
-from parkingd.client.records import answer_of as answer_of
+from parkingd.client.records import Record, answer_of
 from parkingd.formats.documents.document_values import ENVELOPE
 
 # --- generated from parkingd.carpark.api.outcomes by python -m tools.docs: do not edit

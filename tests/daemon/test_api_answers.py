@@ -13,7 +13,8 @@ from urllib.parse import urlencode
 import pytest
 
 import parkingd
-from parkingd.client.answers import Report, answer_of
+from parkingd.client.answers import Report
+from parkingd.client.records import answer_of
 from parkingd.devices.barriers.stand_in import StandInRelay
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.verbs import PATH_VERBS

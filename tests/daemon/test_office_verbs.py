@@ -6,7 +6,7 @@ from urllib.parse import quote
 import pytest
 
 from parkingd.client import answers
-from parkingd.client.answers import answer_of
+from parkingd.client.records import answer_of
 from parkingd.web.api.answer_schemas import reference
 from tests.support.harness import Cluster, Daemon
 from tests.support.office_client import signed_in

@@ -3,43 +3,31 @@
 # ruff: noqa: PLC0415 - only the chosen command is loaded
 
 import os
-import re
-import time
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 from parkingd import __version__
-from parkingd.carpark.api.conditions import COUNTED, FLAGS
 from parkingd.cli.commands.generic import run_plain, send
 from parkingd.cli.grammar.lot_arguments import GATE_NAME
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
-    EXIT_TIMED_OUT,
     Session,
     local_document,
 )
 from parkingd.cli.session.private_output import protect_output
-from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.times import duration_s, parse_next
-from parkingd.client.control.client import CODE_NO_DAEMON
 from parkingd.client.errors import Error, usage_error
 from parkingd.client.operations.conventions import (
-    CONDITION_FORMS,
     THRESHOLDS,
-    condition_of,
     setting_of,
 )
 from parkingd.errors import UsageError
 from parkingd.formats.control.control_wire import CONTROL_VERSION
-from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.values.limits import HOLD_S_MAX
 from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import ENDED_WAIT_S, await_end
 from parkingd.system.time_zones import stored_zone
-
-START_POLL_S: Final = 0.1
-"""How often `wait` polls for a daemon that has not started yet."""
 
 
 def run(command: str, session: Session) -> int:
@@ -202,42 +190,20 @@ def _list(session: Session) -> int:
 
 
 def _wait(session: Session) -> int:
-    conditions = [parse_condition(text) for text in session.args.conditions or ()]
-    if not conditions:
-        raise UsageError("a condition to wait for is missing", "parkingd-ctl wait --for ready")
-    answer = _wait_with_retries(session, {"conditions": conditions})
-    status = session.emit(answer)
-    if not answer["met"]:
-        return EXIT_TIMED_OUT
-    return status
+    from parkingd.cli.commands.waiting import run_wait
 
-
-def _wait_with_retries(session: Session, args: dict[str, Any]) -> Document:
-    """Send the `wait` request, retrying until the timeout while no daemon is running."""
-    until_s = time.monotonic() + session.timeout_s
-    is_reported = False
-    while True:
-        try:
-            answer = session.call("wait", args)
-            choice = session.choice
-            return choice.await_equal(session.call, args, answer) if choice else answer
-        except Error as error:
-            if error.code != CODE_NO_DAEMON or time.monotonic() + START_POLL_S >= until_s:
-                raise
-            if not is_reported and session.output == "table":
-                session.note(error.code, f"{error.reason}: waiting for it")
-                is_reported = True
-        time.sleep(START_POLL_S)
+    return run_wait(session)
 
 
 def _backup(session: Session) -> int:
     from parkingd.client.operations.backup import save_backup, unwritten, write_backup
+    from parkingd.client.records import as_document
     from parkingd.system.exit_signals import exit_on_termination
 
     if session.args.file != "-":
         with exit_on_termination(unless_ignored=True):  # The exception removes the unfinished file.
             saved = save_backup(session.call_batch, Path(session.args.file).absolute())
-        return session.emit(saved)
+        return session.emit(as_document(saved))
     if session.out.isatty():
         raise UsageError("a backup is not written to a terminal", "redirect it, or give a file")
     try:
@@ -339,24 +305,6 @@ def _version(session: Session) -> int:
         return session.fail(error if isinstance(error, Error) else usage_error(error))
     session.show(as_document(answer) | here | {"daemon": answer.version})
     return EXIT_DONE
-
-
-def parse_condition(text: str) -> list[str | int | bool]:
-    """Parse a condition like `condition_of`, but raise UsageError with a suggestion."""
-    condition = condition_of(text)
-    if condition is not None:
-        return condition
-    key = re.split("[<>=]", text, maxsplit=1)[0].strip()
-    if key in COUNTED:
-        suggestion = f"{key} takes a whole number, as in {key}=3 or {key}>=3."
-    elif key in FLAGS:
-        suggestion = f"{key} takes no value."
-    else:
-        suggestion = did_you_mean(key, (*COUNTED, *FLAGS))
-    raise UsageError(
-        f"{text!r} is not a valid condition",
-        f"{suggestion} Use {CONDITION_FORMS}".lstrip(),
-    )
 
 
 _RUNNERS: Final[Mapping[str, Callable[[Session], int]]] = {

@@ -5,17 +5,17 @@ import os
 import shutil
 from collections.abc import Iterator
 
-from parkingd.carpark.api.document_shapes import Finding
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, exit_status
 from parkingd.cli.text.error_text import by_remedy, wrapped
 from parkingd.cli.text.render import in_colour
+from parkingd.client.answers import Checkup, Finding
 from parkingd.client.doctor.bug_report import bug_report
 from parkingd.client.doctor.checkup import checkup, examine, read
-from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING
+from parkingd.client.doctor.findings import CRITICAL, OK, UNKNOWN, WARNING, Readings
 from parkingd.client.doctor.no_daemon import diagnose
 from parkingd.client.errors import Error
+from parkingd.client.records import as_document
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.node_warnings import RANKS
 
 
@@ -27,14 +27,14 @@ def run_doctor(session: Session) -> int:
         if session.is_remote:  # The diagnosis is about this machine.
             raise
         found = checkup(error.node, diagnose(error, session.socket, os.environ))
-        status, readings = exit_status(error.code), {}
+        status, readings = exit_status(error.code), Readings({})
     else:
         found = examine(readings)
-        status = EXIT_DONE if found["state"] == OK else EXIT_NO
+        status = EXIT_DONE if found.state == OK else EXIT_NO
     if session.output == "table":
         session.write(_lines(session, found))
     else:
-        session.show(found)
+        session.show(as_document(found))
     if (path := session.args.report) is not None:
         session.out.flush()
         _save(path, bug_report(found, readings))
@@ -42,10 +42,10 @@ def run_doctor(session: Session) -> int:
     return status
 
 
-def _lines(session: Session, found: Document) -> Iterator[str]:
+def _lines(session: Session, found: Checkup) -> Iterator[str]:
     """The lines of the report. The faults come at the end, where a small window still shows them,
     in the order of their severity."""
-    items = [Finding(**it) for it in found["items"]]
+    items = found.items
     faults = sorted((it for it in items if it.state in (WARNING, CRITICAL)), key=_rank)
     for block in ([it for it in items if it not in faults], faults):
         if block:

@@ -3,6 +3,7 @@
 from parkingd.cli.session.ctl_session import Session
 from parkingd.cli.text.times import parse_time
 from parkingd.client.operations.bulk_removal import remove_all
+from parkingd.client.records import as_document
 from parkingd.system.clock import wall_ms
 
 
@@ -13,4 +14,5 @@ def remove_many(session: Session) -> int:
     if given.older_than is not None:
         before_ms = parse_time("--older-than", given.older_than, wall_ms())
     request = session.new_request_id()
-    return session.emit(remove_all(session.call_batch, before_ms, given.reason or "", request))
+    change = remove_all(session.call_batch, before_ms, given.reason or "", request)
+    return session.emit(as_document(change))

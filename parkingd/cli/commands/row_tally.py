@@ -8,9 +8,11 @@ from typing import Any, Final, NamedTuple
 
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document, report
 from parkingd.cli.text.error_text import message
+from parkingd.client.answers import ImportResult, SkippedRows
 from parkingd.client.control.client import CODE_USAGE
 from parkingd.client.control.retries import SAID
 from parkingd.client.errors import Error
+from parkingd.client.records import as_document
 from parkingd.formats.lists.questions import Questions
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 
@@ -55,25 +57,25 @@ class Tally:
             else:
                 yield row  # type: ignore[misc]  # Exact types are tested faster.
 
-    def add(self, body: dict[str, Any]) -> None:
+    def add(self, result: ImportResult) -> None:
         """Add the daemon's response to one batch of rows."""
-        self.accepted += body["accepted"]
-        self.skipped += body["skipped"]
-        for rows in body.get("skipped_rows", ()):
-            self.skipped_lines.setdefault(rows["reason"], []).extend(rows["lines"])
-        self.entered_again += body.get("entered_again", ())
-        for failure in body["failed"]:
-            self.fail(BadRow(failure["line"], failure["reason"]))
-        self.warnings.update(dict.fromkeys(body.get("warnings", ())))
+        self.accepted += result.accepted
+        self.skipped += result.skipped
+        for rows in result.skipped_rows:
+            self.skipped_lines.setdefault(rows.reason, []).extend(rows.lines)
+        self.entered_again += result.entered_again
+        for failure in result.failed:
+            self.fail(BadRow(failure.line, failure.reason))
+        self.warnings.update(dict.fromkeys(result.warnings))
 
     def warn(self, warning: str) -> None:
         """Add a warning; duplicates are dropped."""
         self.warnings[warning] = None
 
-    def skipped_rows(self) -> list[dict[str, Any]]:
+    def skipped_rows(self) -> list[SkippedRows]:
         """Each reason for skipping with its lines, in the order of the file."""
         found = sorted((sorted(lines), reason) for reason, lines in self.skipped_lines.items())
-        return [{"reason": reason, "lines": lines} for lines, reason in found]
+        return [SkippedRows(reason=reason, lines=tuple(lines)) for lines, reason in found]
 
     def body(self) -> dict[str, Any]:
         """The JSON object of an import, without the envelope."""
@@ -93,8 +95,8 @@ def _show_rows(session: Session, tally: Tally) -> None:
         print(message(f"inside since a later entry: {plates}"), file=session.err)
     skipped = tally.skipped_rows()
     for rows in skipped[:FAILURES_SHOWN_MAX]:
-        where = f"{session.args.file}:{shortened(rows['lines'])}"
-        print(message(f"{where}: skipped: {rows['reason']}"), file=session.err)
+        where = f"{session.args.file}:{shortened(rows.lines)}"
+        print(message(f"{where}: skipped: {rows.reason}"), file=session.err)
     if len(skipped) > FAILURES_SHOWN_MAX:
         print("... and more skipped rows, which --json lists", file=session.err)
     for row in sorted(tally.failed):
@@ -132,7 +134,10 @@ def summarise(
     if session.wants_json and given.dry_run:
         body |= {"readable": tally.readable}
     if session.wants_json:
-        details = {"skipped_rows": tally.skipped_rows(), "entered_again": tally.entered_again}
+        details: dict[str, object] = {
+            "skipped_rows": list(map(as_document, tally.skipped_rows())),
+            "entered_again": tally.entered_again,
+        }
         details["questions"] = questions.documents()
         body |= {key: value for key, value in details.items() if value}
     session.show(local_document("ImportResult", body, tally.node))

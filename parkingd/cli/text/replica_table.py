@@ -8,7 +8,8 @@ from parkingd.carpark.api.replica_outcomes import ReplicaState
 from parkingd.cli.text import replica_words as words
 from parkingd.cli.text.error_text import wrapped
 from parkingd.cli.text.replica_ranking import narrowed, ranked
-from parkingd.client.answers import Replica, ReplicaList, answer_of
+from parkingd.client.answers import Replica, ReplicaList
+from parkingd.client.records import answer_of
 from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.printable import printable
 

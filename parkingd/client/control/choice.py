@@ -3,23 +3,21 @@
 The first node by name that is ready gets the requests, provided that all belong to one car park.
 Callers say which node that is wherever it matters. They refuse a request that acts on one
 particular node, such as `leave`.
+
+`choose` reads three fields of a status by their keys: a `track` has no time to load `answers`.
 """
 
-import time
-from collections.abc import Callable
+from collections.abc import Collection, Iterable
 from contextlib import closing
-from typing import Any, Final, NamedTuple
+from typing import Final, NamedTuple
 
-from parkingd.client.control.client import CODE_TIMED_OUT, ControlClient
+from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
 from parkingd.formats.documents.document_values import Document
 from parkingd.system.rundir import Daemon, lock_holder
 
 PROBE_S_MAX: Final = 1.0
 """One of several daemons is passed over if it does not report its status within this time."""
-
-COMPARE_PAUSE_S: Final = 0.2
-"""The pause between two comparisons of the checksums in `Choice.await_equal`."""
 
 
 class Choice(NamedTuple):
@@ -36,43 +34,10 @@ class Choice(NamedTuple):
         text = f"using {self.daemon.name}, one of {len(self.among)} nodes here"
         return f"{text} (isolated: {', '.join(self.isolated)})" if self.isolated else text
 
-    def await_equal(
-        self,
-        ask: Callable[[str, dict[str, Any]], Document],
-        args: dict[str, Any],
-        answer: Document,
-    ) -> Document:
-        """Extend a `wait` for ``synced`` until all running local nodes have equal checksums.
-
-        A node cannot tell a stopped member from one that is cut off, and so calls itself synced in
-        a partition. ``answer`` is its response to ``args``. All calls of ``ask`` must share the
-        timeout of that request.
-        """
-        while answer["met"]:
-            if not any(it["condition"] == "synced" for it in answer["conditions"]):
-                break
-            try:
-                if self._are_equal(ask("digest", {})):
-                    break
-                time.sleep(COMPARE_PAUSE_S)
-                answer = ask("wait", args)
-            except Error as error:
-                if error.code != CODE_TIMED_OUT:
-                    raise
-                return _not_synced(answer)
-        return answer
-
-    def _are_equal(self, digest: Document) -> bool:
+    def are_equal(self, groups: Iterable[Collection[str]]) -> bool:
+        """Whether one of these groups of names has all running local nodes."""
         running = {it.name for it in self.among if lock_holder(it.socket)}
-        return any(running.issubset(group["nodes"]) for group in digest["items"])
-
-
-def _not_synced(answer: Document) -> Document:
-    conditions = [
-        it | {"met": False, "value": "false"} if it["condition"] == "synced" else it
-        for it in answer["conditions"]
-    ]
-    return answer | {"met": False, "conditions": conditions}
+        return any(running.issubset(it) for it in groups)
 
 
 def choose(daemons: list[Daemon], timeout_s: float) -> Choice | None:

@@ -9,8 +9,9 @@ import platform
 from typing import Final
 
 from parkingd import __version__
+from parkingd.client.answers import Checkup
 from parkingd.client.doctor.findings import Readings
-from parkingd.formats.documents.document_values import Document
+from parkingd.client.records import as_document
 
 _VOCABULARY: Final = frozenset(
     "kind state check code warning_codes cause version admission admit mode type "  # noqa: SIM905
@@ -24,7 +25,7 @@ _BY_NAME: Final = frozenset({"kept", "clock_offsets_s"})
 """The objects whose keys are names."""
 
 
-def bug_report(checkup: Document, readings: Readings) -> dict[str, object]:
+def bug_report(checkup: Checkup, readings: Readings) -> dict[str, object]:
     """The content of the file."""
     aliases: dict[str, str] = {}
 
@@ -45,7 +46,9 @@ def bug_report(checkup: Document, readings: Readings) -> dict[str, object]:
                 return alias(value)
         return value
 
-    answers = {"doctor": checkup, **readings}
+    answers = {
+        verb: as_document(it) for verb, it in {"doctor": checkup, **readings.by_verb}.items()
+    }
     answers.pop("settings", None)  # Their keys and values are texts.
     return {
         "parkingd_ctl": __version__,

@@ -8,10 +8,10 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from parkingd.carpark.api.document_shapes import Finding
+from parkingd.client.answers import Finding
 from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.doctor import findings
-from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN
+from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN, finding
 from parkingd.client.errors import Error
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.storage.disk.data_dir import CRASH_FILE, state_home, stored_name
@@ -26,14 +26,14 @@ SYSTEMCTL_S: Final = 3.0
 def diagnose(error: Error, socket: Path | None, environ: Mapping[str, str]) -> list[Finding]:
     """The findings about this machine. ``socket``: the control socket, if one was found."""
     if error.code == CODE_NOT_PERMITTED:
-        return [Finding("node", UNKNOWN, error.code, error.reason, "Run this with sudo.")]
+        return [finding("node", UNKNOWN, error.code, error.reason, "Run this with sudo.")]
     causes = [*_process(socket), *_service()]
     may_start = error.code == CODE_NO_DAEMON and not causes
     traces = [it for folder in _data_dirs(environ) for it in _data_dir(folder, may_start)]
     is_explained = causes or any(it.code.startswith("record_") for it in traces)
     hint = error.hint or for_service("Restart the daemon.", RESTART)
     remedy = "See the other findings." if is_explained else hint
-    return [Finding("node", CRITICAL, error.code, error.reason, remedy), *causes, *traces]
+    return [finding("node", CRITICAL, error.code, error.reason, remedy), *causes, *traces]
 
 
 def _process(socket: Path | None) -> Iterator[Finding]:
@@ -49,7 +49,7 @@ def _process(socket: Path | None) -> Iterator[Finding]:
         else:
             text, remedy = "runs", "It may be starting. If this lasts, read its log and restart it."
             remedy = for_service(remedy, RESTART)
-        yield Finding("node", CRITICAL, f"process_{state.lower()}", f"process {pid} {text}", remedy)
+        yield finding("node", CRITICAL, f"process_{state.lower()}", f"process {pid} {text}", remedy)
 
 
 def _service() -> Iterator[Finding]:
@@ -69,7 +69,7 @@ def _service() -> Iterator[Finding]:
         remedy = f"{log} Correct it, and run `sudo systemctl restart parkingd`."
     else:
         code, text, remedy = "failing", f"does not come up ({state})", log
-    yield Finding("node", CRITICAL, f"service_{code}", f"the service parkingd {text}", remedy)
+    yield finding("node", CRITICAL, f"service_{code}", f"the service parkingd {text}", remedy)
 
 
 def _data_dirs(environ: Mapping[str, str]) -> list[Path]:
@@ -91,7 +91,7 @@ def _data_dir(folder: Path, may_start: bool) -> Iterator[Finding]:
             yield findings.of_warning(warning)
         if (crash := folder / CRASH_FILE).exists():
             remedy = "Send that file with your bug report, and start the daemon again."
-            yield Finding(
+            yield finding(
                 "node", NOTE, "crashed", f"a bug has once ended the daemon: {crash}", remedy
             )
 
@@ -100,6 +100,6 @@ def _record(folder: Path, name: str) -> Finding:
     with contextlib.suppress(OSError):  # Trying the lock itself could make a start fail.
         if f":{(folder / 'lock').stat().st_ino} " in Path("/proc/locks").read_text():
             remedy = "To reach it, give the --name and the --runtime-dir of its start."
-            return Finding("node", NOTE, "record_in_use", f"{name} runs on {folder}", remedy)
+            return finding("node", NOTE, "record_in_use", f"{name} runs on {folder}", remedy)
     remedy = f"Start parkingd as before, with --name {name}. Another name begins empty."
-    return Finding("disk", NOTE, "record_found", f"{folder} has the record of {name}", remedy)
+    return finding("disk", NOTE, "record_found", f"{folder} has the record of {name}", remedy)

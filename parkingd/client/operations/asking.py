@@ -4,7 +4,8 @@ A *procedure* is a command that needs several requests, or that computes its res
 search, a report, an export. Each is written once, against `Ask`, and `parkingd-ctl`, the Python
 interface and the HTTP API all call it.
 
-A procedure that can return many items passes them to ``take_items`` page by page, as
+A procedure sends each request with `records.answer_to`, and returns a class of `answers`. If it
+can return many items, it passes their documents to ``take_items`` page by page, as
 `ControlClient.call` does. Procedures raise UsageError for invalid arguments.
 """
 

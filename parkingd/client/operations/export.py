@@ -9,9 +9,11 @@ from contextlib import suppress
 from datetime import datetime, time, timedelta
 from typing import Final
 
+from parkingd.client.answers import Lot
 from parkingd.client.operations.asking import Ask
+from parkingd.client.records import answer_to
 from parkingd.core.plates.normalization import unreadable_key
-from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
 from parkingd.formats.documents.printable import printable
 from parkingd.formats.documents.spreadsheet import LIST_COLUMNS, csv_line
 
@@ -38,9 +40,11 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document:
 def unlisted_cars(ask: Ask) -> list[Document]:
     """A stay for each further car of the last count by hand. Each has the time of that count and a
     key that follows from it, so a second export and import add no car."""
-    lot = ask("lot", {})
-    counted_at = lot["parts"]["counted_at"] or lot["at"]
-    seeds = (f"{counted_at} {it}".encode() for it in range(lot["parts"]["without_plate"]))
+    lot = answer_to(Lot, ask, "lot")
+    if lot.parts is None:
+        return []
+    counted_at = rfc3339(ms_of(lot.parts.counted_at or lot.at))
+    seeds = (f"{counted_at} {it}".encode() for it in range(lot.parts.without_plate))
     return [{"plate": unreadable_key(it), "gate": 1, "since": counted_at} for it in seeds]
 
 

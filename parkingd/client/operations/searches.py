@@ -6,7 +6,9 @@ from collections.abc import Callable
 from fnmatch import translate
 from typing import Final
 
+from parkingd.client.lane_answers import Stay, Vehicle, VehicleList
 from parkingd.client.operations.asking import Ask, TakeItems
+from parkingd.client.records import amended, answer_of, answer_to, as_document
 from parkingd.core.plates.normalization import (
     REGION_MARK,
     normalise_plate,
@@ -15,7 +17,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.plates.similarity import index_of, search
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document, rfc3339
+from parkingd.formats.documents.document_values import Document, ms_of
 from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 
 ANYTHING: Final = "*"
@@ -23,24 +25,25 @@ SIMILAR_MAX: Final = 5
 PAGE_ITEMS: Final = 2_000
 
 
-def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Document:
+def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Vehicle:
     """The stays of one plate, or of every plate that matches a pattern with `ANYTHING`. A plate
     without a region matches any region."""
     if ANYTHING not in plate:
-        return ask("where", {"plate": plate})
+        return answer_to(Vehicle, ask, "where", {"plate": plate})
     pattern = plate.partition(REGION_MARK)[0]
     matches = _matcher(plate)
     items: list[Document] = []
     is_inside = False
 
-    def take(stays: list[Document]) -> None:
+    def take(stays: list[Stay]) -> None:
         nonlocal is_inside
-        matching = [stay for stay in stays if matches(stay["plate"])]
+        matching = [as_document(stay) for stay in stays if matches(stay.plate)]
         is_inside = is_inside or bool(matching)
         (take_items or items.extend)(matching)
 
-    found = ask("vehicles", {}, take)
-    return found | {"kind": "Vehicle", "plate": pattern, "inside": is_inside, "items": items}
+    found = answer_to(VehicleList, ask, "vehicles", {}, take)
+    fields = {"kind": "Vehicle", "plate": pattern, "inside": is_inside, "items": items}
+    return answer_of(Vehicle, as_document(found) | fields)
 
 
 def _matcher(plate: str) -> Callable[[str], bool]:
@@ -64,38 +67,37 @@ def _letters(part: str) -> str:
     return letters or ""
 
 
-def similar(ask: Ask, plate: str) -> Document:
+def similar(ask: Ask, plate: str) -> VehicleList:
     """The `SIMILAR_MAX` stays whose plates a camera would most easily confuse with this one, the
     most similar first."""
     if (key := normalise_plate(plate)) is None:
         raise UsageError(f"{plate[:32]!r} is not a plate", "give 1 to 16 letters or digits")
     index = index_of([key])
-    best: list[tuple[int, str, Document]] = []
+    best: list[tuple[int, str, Stay]] = []
 
-    def take(stays: list[Document]) -> None:
-        costs = {other: cost for _, cost, other in search(index, [it["plate"] for it in stays])}
-        best.extend((costs[it["plate"]], it["plate"], it) for it in stays if it["plate"] in costs)
+    def take(stays: list[Stay]) -> None:
+        costs = {other: cost for _, cost, other in search(index, [it.plate for it in stays])}
+        best.extend((costs[it.plate], it.plate, it) for it in stays if it.plate in costs)
         best[:] = sorted(best, key=lambda each: each[:2])[:SIMILAR_MAX]
 
-    found = ask("vehicles", {}, take)
-    return found | {"items": [it for _, _, it in best]}
+    found = answer_to(VehicleList, ask, "vehicles", {}, take)
+    return amended(found, items=tuple(it for _, _, it in best))
 
 
-def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> Document:
+def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> VehicleList:
     """The cars that entered before this time, oldest first: possible missed exits. They are sorted
     as text, which takes a third of the memory of objects."""
-    before = rfc3339(before_ms)
     lines: list[str] = []
 
-    def take(stays: list[Document]) -> None:
+    def take(stays: list[Stay]) -> None:
         for stay in stays:
-            if stay["since"] < before:
-                lines.append(f"{stay['since']}{len(lines):09d} {json.dumps(stay)}")
+            if (since_ms := ms_of(stay.since)) < before_ms:
+                lines.append(f"{since_ms:015d}{len(lines):09d} {json.dumps(as_document(stay))}")
 
-    found = ask("vehicles", {}, take)
+    found = answer_to(VehicleList, ask, "vehicles", {}, take)
     lines.sort()
     items: list[Document] = []
     for start in range(0, len(lines), PAGE_ITEMS):
         page = ",".join(line.partition(" ")[2] for line in lines[start : start + PAGE_ITEMS])
         (take_items or items.extend)(json.loads(f"[{page}]"))
-    return found | {"items": items}
+    return answer_of(VehicleList, as_document(found) | {"items": items})

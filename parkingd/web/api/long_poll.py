@@ -10,9 +10,11 @@ from contextlib import suppress
 from functools import partial
 
 from parkingd.carpark.api.commands import JOURNAL_WAIT_S_MAX
+from parkingd.client.answers import EventList
 from parkingd.client.errors import Error
+from parkingd.client.records import answer_of
 from parkingd.control.calls import NodeCalls
-from parkingd.formats.documents.document_values import Document
+from parkingd.formats.documents.document_values import Document, ms_of, rfc3339
 from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.web.http.pools import Busy, Pacer, TimedSemaphore
 
@@ -36,19 +38,18 @@ class LongPolls:
         until_s, missed = loop.time() + wait_s, 0
         notes: Document = {}
         while True:
-            page = await self._page(args | {"wait": 0})
-            page["missed"] = missed = missed + page["missed"]
-            if "known_since" in page:
-                notes["known_since"] = page["known_since"]
-            page |= notes
-            has_news = page["items"] or "holes" in page or page["next"] != page["last"]
+            document = await self._page(args | {"wait": 0})
+            page = answer_of(EventList, document | {"items": document["items"][:1]})  # One is news.
+            notes["missed"] = missed = missed + page.missed
+            if page.known_since:
+                notes["known_since"] = rfc3339(ms_of(page.known_since))
+            has_news = page.items or page.holes or page.next != page.last
             if has_news or loop.time() >= until_s:
-                break
-            args = args | {"after": None, "cursor": page["cursor"]}
+                return document | notes
+            args = args | {"after": None, "cursor": page.cursor}
             with suppress(TimeoutError):
                 async with asyncio.timeout_at(until_s):
-                    await self._wait_beyond(page["next"])
-        return page
+                    await self._wait_beyond(page.next)
 
     async def _page(self, args: dict[str, object]) -> Document:
         await self._pacer.wait()

@@ -13,6 +13,7 @@ from typing import Any, Final
 
 from parkingd.carpark.api.commands import Verb
 from parkingd.carpark.calls.late_requests import UNATTENDED_MS
+from parkingd.client.answers import Change
 from parkingd.client.doctor.checkup import doctor
 from parkingd.client.errors import Error
 from parkingd.client.operations import searches
@@ -21,6 +22,7 @@ from parkingd.client.operations.bulk_removal import remove_all
 from parkingd.client.operations.export import export, export_list
 from parkingd.client.operations.journal_pages import JournalScan, Page, Selection, page_of
 from parkingd.client.operations.traffic_report import report
+from parkingd.client.records import as_document
 from parkingd.control.calls import Arrival
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
@@ -78,22 +80,24 @@ def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arri
     body = LongBody()
     match verb:
         case "where":
-            found = searches.where(ask, str(given["plate"]), body.add_items)
+            found = as_document(searches.where(ask, str(given["plate"]), body.add_items))
         case "vehicles" if "older_than_ms" in given:
-            found = searches.older(ask, args["older_than_ms"], body.add_items)
+            found = as_document(searches.older(ask, args["older_than_ms"], body.add_items))
         case "similar":
-            found = searches.similar(ask, args["plate"])
+            found = as_document(searches.similar(ask, args["plate"]))
         case "report":
             period = args["by"], args["since_ms"], args["until_ms"]
-            found = report(ask, *period, each_gate=args["each_gate"], rows_max=REPORT_ROWS_MAX)
+            found = as_document(
+                report(ask, *period, each_gate=args["each_gate"], rows_max=REPORT_ROWS_MAX)
+            )
         case "doctor":
-            found = doctor(ask)
+            found = as_document(doctor(ask))
         case "journal":
             found = _newest(ask, answers, given)
         case "list_preview":
             found = list_preview(ask, **args)
         case "remove_all":
-            found = _remove_all(ask, args, arrival)
+            found = as_document(_remove_all(ask, args, arrival))
         case "export":
             found = export(ask, body.add_text, is_log=args["log"])
         case "list_export":
@@ -103,7 +107,7 @@ def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arri
     return body.response(CSV) if PATH_VERBS[verb].answer == CSV_ANSWER else body.as_json(found)
 
 
-def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Document:
+def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Change:
     if boot_ms() - arrival.at_ms >= UNATTENDED_MS:
         raise Error(TOO_LATE.code, TOO_LATE.reason, "retry it")
     request = os.urandom(REQUEST_ID_BYTES)

@@ -1,7 +1,7 @@
 import pytest
 
-from parkingd.cli.commands.ctl_commands import parse_condition
 from parkingd.cli.commands.generic import parse_dot, parse_fence
+from parkingd.cli.commands.waiting import parse_condition
 from parkingd.cli.grammar.parsing import parse
 from parkingd.errors import UsageError
 

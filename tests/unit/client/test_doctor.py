@@ -6,14 +6,22 @@ from typing import Any
 import pytest
 
 from parkingd import __version__
-from parkingd.client.doctor.checkup import examine
-from parkingd.client.doctor.findings import check_of
+from parkingd.client.doctor import checkup
+from parkingd.client.doctor.findings import Readings, check_of
+from parkingd.client.records import answer_of, as_document
 from parkingd.protocol.api.node_warnings import WarningKind
 
 STATUS = {"node": "gary", "cluster": "default", "ready": True, "synced": True, "lot": None}
 STATUS |= {"warnings": [], "warning_codes": [], "warning_remedies": []}
 STATUS |= {"at": "2027-03-01T12:00:00.000Z", "past": {"complete": True, "text": ""}}
 MACHINE = {"data_dir": None, "certificates": {}, "backup_dir": None, "backups": []}
+
+
+def examine(documents: dict[str, Any]) -> dict[str, Any]:
+    """The `Checkup` for these parts of answers."""
+    kinds = {verb: kind for kind, verb in checkup.VERBS.items()}
+    answers = {verb: answer_of(kinds[verb], it, is_tolerant=True) for verb, it in documents.items()}
+    return as_document(checkup.examine(Readings(answers)))
 
 
 def found(check: str, **readings: Any) -> list[tuple[str, str]]:

@@ -20,6 +20,7 @@ import pytest
 import parkingd
 from parkingd.carpark.api.commands import AskToEnter, Remove, SetThreshold, Track
 from parkingd.client import answers, connections
+from parkingd.client.records import answer_of
 from parkingd.formats.control.control_wire import Reply, Request
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
@@ -81,8 +82,8 @@ def as_json(value: Any) -> Any:
 def test_the_majority_field_is_an_object_or_none() -> None:
     status = next(document for document in SHOWN if document["kind"] == "Status")
     reported = {"heard": True, "round_ms": 4, "behind": 0, "exits_waiting": 2}
-    assert answers.answer_of(answers.Status, status).majority is None
-    majority = answers.answer_of(answers.Status, status | {"majority": reported}).majority
+    assert answer_of(answers.Status, status).majority is None
+    majority = answer_of(answers.Status, status | {"majority": reported}).majority
     assert majority == answers.Majority(**reported)
 
 
@@ -92,7 +93,7 @@ def test_an_object_has_the_names_and_values_of_the_json(document: dict[str, Any]
     if document["kind"] in LEFT_TO_CTL:
         assert kind is None
         return
-    found = answers.answer_of(kind, document | {"of_a_later_version": 1})
+    found = answer_of(kind, document | {"of_a_later_version": 1})
     assert as_json(found) | {"api": document["api"], "kind": document["kind"]} == document
 
 

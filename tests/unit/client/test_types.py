@@ -7,8 +7,9 @@ from typing import get_args
 import pytest
 from mypy import api
 
-from parkingd.client.answers import event_of
+from parkingd.client.answers import Event
 from parkingd.client.car_park import Mode
+from parkingd.client.records import answer_of
 from parkingd.core.lot.registers import MODES
 from tests import ROOT
 
@@ -35,7 +36,8 @@ def test_the_type_of_a_mode_has_the_modes_of_the_daemon() -> None:
 
 
 def test_the_duration_of_a_stay_is_a_field_and_remains_in_more() -> None:
-    event = event_of({"seq": 1, "time": "2027-01-01T00:00:00Z", "type": "exited", "stay_s": 60})
+    line = {"seq": 1, "time": "2027-01-01T00:00:00Z", "type": "exited", "stay_s": 60}
+    event = answer_of(Event, line)
     assert (event.stay_s, event.more) == (60, {"stay_s": 60})
 
 

@@ -17,7 +17,8 @@ from parkingd.cli.top.model import (
 )
 from parkingd.cli.top.reading import read, read_event
 from parkingd.client import answers
-from parkingd.client.answers import GateList, Majority, MemberList, Status, answer_of
+from parkingd.client.answers import GateList, Majority, MemberList, Status
+from parkingd.client.records import answer_of
 from parkingd.formats.documents.document_values import Document, rfc3339
 from tests.support.sample_documents import SHOWN
 from tests.unit.cli.top.polls import NOON_MS, moment, polled, replicated
