@@ -11,6 +11,7 @@ from typing import Final
 
 from parkingd.client.answers import Event, event_of
 from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
+from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
 from parkingd.client.operations.event_stream import follow, with_missed
@@ -49,18 +50,23 @@ class _Reader:
         self._connections = connections
         self._is_wanted = is_wanted
         self._client: ControlClient | None = None
+        self._successor: Choice | None = None
+        """The local node to which the reader has moved on. The pool stays with the first one."""
 
     def connect(self) -> ControlClient:
         """A connection for the next page."""
         if self._client is None:
-            client = self._connections.take(self.timeout_s)
+            if self._successor:
+                client = ControlClient.connect(self._successor.daemon.socket, self.timeout_s)
+            else:
+                client = self._connections.take(self.timeout_s)
             client.is_wanted = self.is_read
             self._client = client
         return self._client
 
     def release(self) -> None:
         """Return the connection to the pool after a page has arrived."""
-        if self._client is not None:
+        if self._client is not None and not self._successor:
             self._connections.give_back(self._client)
             self._client = None
 
@@ -69,6 +75,11 @@ class _Reader:
         if self._client is not None:
             self._client.close()
             self._client = None
+
+    def move_on(self) -> None:
+        """If the node was chosen among several, let the next connection go to the next one."""
+        if choice := self._successor or self._connections.choice:
+            self._successor = choice.next()
 
     def note(self, code: str, text: str, hint: str = "") -> None:
         """Write a notice to the program's log."""

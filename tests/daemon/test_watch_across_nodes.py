@@ -4,6 +4,7 @@ import json
 import shutil
 import threading
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime, timedelta
 from itertools import count, islice
 
@@ -79,6 +80,30 @@ def test_a_cursor_gets_old_and_late_events_from_another_node(site, monkeypatch, 
     assert again.document["plate"] == "OLD333"
     failed = ctl_plain(*words, cursor, "--stop-on-error", "--", "grep", "-q", "LATE11")
     assert f"--from {lines[0]['cursor']}" in failed.err
+
+
+def test_a_stream_without_a_name_moves_on_to_another_local_node(cluster, monkeypatch):
+    gary, larry = cluster.start_all("gary", "larry")
+    monkeypatch.setenv("PARKINGD_RUNTIME_DIR", str(cluster.runtime / "all"))
+    with parkingd.connect(timeout=TIMEOUT_S) as park:
+        events = park.watch(types=["entered"])
+        larry.read("track", "FIRST1", 1)
+        cursor = next(events).cursor
+        larry.read("track", "SECOND", 1)
+        # The hook kills the node for the first event, and shows where its commands would go.
+        script = f'kill -9 {gary.process.pid}; echo $PARKINGD_PLATE $PARKINGD_CONTROL >> "$0"'
+        seen = cluster.root / "seen"
+        words = "watch", "--type", "entered", "--from", cursor, "--count", 2
+        with ThreadPoolExecutor() as pool:
+            shell = pool.submit(ctl_plain, *words, "--", "sh", "-c", script, seen)
+            until(seen.exists, "the hook has run")
+            larry.read("track", "THIRD3", 1)
+        assert shell.result().status == 0
+        assert seen.read_text().split() == [
+            *("SECOND", f"ipc://{gary.control}"),
+            *("THIRD3", f"ipc://{larry.control}"),
+        ]
+        assert plates_until(events, "THIRD3") == ["SECOND", "THIRD3"]
 
 
 def test_a_replaced_machine_is_a_missed_event(cluster):

@@ -68,12 +68,12 @@ def follow_lines(
 
 
 def _run_hook(session: Session, pages: Pages, start: Cursor, hook: Hook) -> int:
-    assert session.endpoint is not None
-    hook.set_endpoint(session.endpoint)
     position = start
     try:
         with exit_on_termination():
             for events in _limited(pages, session.args.count):
+                assert session.endpoint is not None
+                hook.set_endpoint(session.endpoint)
                 for event in _noting_missed(session, events):
                     if not hook.run(event) and session.args.stop_on_error:
                         where = session.resume_flag(position, event["seq"])

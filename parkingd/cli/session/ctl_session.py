@@ -217,6 +217,12 @@ class Session:
             self._client.close()
             self._client = None
 
+    def move_on(self) -> None:
+        """If the daemon was chosen among several, let the next connection go to the next one."""
+        if self.choice:
+            self.choice = self.choice.next()
+            self.endpoint = self.choice.daemon.socket
+
     def call(
         self,
         verb: str,
@@ -378,7 +384,8 @@ class Session:
     def resume_flag(self, position: Cursor, seq: int) -> str:
         """The flag with which `watch` resumes at the event ``seq``, which follows this position. A
         number is shorter, but only a cursor is valid on other nodes."""
-        return f"--from {position.text if self.is_remote and position.journal else seq}"
+        may_move = self.is_remote or self.choice
+        return f"--from {position.text if may_move and position.journal else seq}"
 
     @property
     def wants_colour(self) -> bool:

@@ -34,6 +34,11 @@ class Choice(NamedTuple):
         text = f"using {self.daemon.name}, one of {len(self.among)} nodes here"
         return f"{text} (isolated: {', '.join(self.isolated)})" if self.isolated else text
 
+    def next(self) -> Choice:
+        """The choice of the following node, or else of the first."""
+        following = (self.among.index(self.daemon) + 1) % len(self.among)
+        return self._replace(daemon=self.among[following])
+
     def are_equal(self, groups: Iterable[Collection[str]]) -> bool:
         """Whether one of these groups of names has all running local nodes."""
         running = {it.name for it in self.among if lock_holder(it.socket)}

@@ -5,7 +5,7 @@ Each request carries the reader's cursor, with which any node can continue
 Where events are or may be missing, the stream has an event of the type ``missed``.
 
 When its node stops, the reader tries again for up to ``reconnect_s``: at the same node, or at the
-next of its addresses.
+next of its addresses or local nodes.
 
 Invariant: every wait is bounded.
 """
@@ -51,7 +51,7 @@ def follow(journal: JournalPages, start: Cursor, reconnect_s: float) -> Iterator
             page = journal.fetch(position, PAGE_EVENTS, wait_s)
         except Error as error:
             outage.pause_after(error, position)
-            journal.reconnect()
+            journal.reconnect(position)
             wait_s = 0
             continue
         if not position.journal and page.last < position.seq:

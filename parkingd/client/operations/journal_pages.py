@@ -99,6 +99,9 @@ class Reader(Protocol):
     def close(self) -> None:
         """Close the connection, if there is one."""
 
+    def move_on(self) -> None:
+        """If the node was chosen among several local ones, turn to the next one."""
+
     def note(self, code: str, text: str, hint: str = "") -> None:
         """Report a notice that is not an error."""
 
@@ -189,14 +192,16 @@ class JournalPages(JournalScan):
             answer["items"] = corrected_events(answer)
         return page_of(answer, after)
 
-    def reconnect(self) -> None:
+    def reconnect(self, position: Cursor) -> None:
         """After a failure, let the next request open a new connection, to another node if the
-        reader has several."""
+        reader has several, and this position is more than a number."""
         self._require_reader()
         if self._client is not None:
             self._client.pass_over()
             self._client = None
         self.reader.close()
+        if position.journal:
+            self.reader.move_on()
 
     def _require_reader(self) -> None:
         if self.watches_output and not self.reader.is_read():
