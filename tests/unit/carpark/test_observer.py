@@ -26,7 +26,6 @@ from tests.support.watching import ask_in, decision, owners, serves, status, wai
 from tests.unit.carpark.device_status.settings import apply
 from tests.unit.carpark.health.car_park import A, B, CarPark
 from tests.unit.carpark.lanes.relay import ID, Command, lane
-from tests.unit.carpark.lanes.test_broadcast_turns import copy, response
 from tests.unit.carpark.notifications.notified_site import FULL_DISK, Site, warn
 from tests.unit.carpark.notifications.requests import do
 
@@ -149,7 +148,9 @@ def test_a_request_at_the_observer_gets_one_pulse_from_the_site(command) -> None
 def test_the_observer_has_no_turn_at_the_relay_or_the_broker() -> None:
     relay, (a, b) = lane("a", "b")
     add_observer(relay.stage)
-    assert response(b, copy(b))[0] == TURN_MS
+    args = {"plate": "KA1", "gate": 1, "camera": "north", "is_broadcast": True}
+    copy = b.submit(parse_command("track", args, b.now.mono_ms))
+    assert wait_until(b.stage, lambda: b.answer(copy) is not None) == TURN_MS
     relay.stalled["a"] = []
     relay.reset()
     a.submit(AskToEnter("MXY987", 1, ID))
