@@ -22,7 +22,7 @@ from parkingd.client.lane_answers import UnmatchedExit as UnmatchedExit
 from parkingd.client.lane_answers import UnmatchedList as UnmatchedList
 from parkingd.client.lane_answers import Vehicle as Vehicle
 from parkingd.client.lane_answers import VehicleList as VehicleList
-from parkingd.client.records import Record, answer_of
+from parkingd.client.records import Record
 from parkingd.formats.documents.document_values import ENVELOPE
 
 # --- generated from parkingd.carpark.api.outcomes by python -m tools.docs: do not edit
@@ -1061,36 +1061,6 @@ class EventList(ListAnswer[JournalEvent]):
     gaps: tuple[tuple[int, ...], ...] | None = None
 
 
-class PreviewedPlate(LaterPeriod):
-    """A row for `list_rows`. Send those of a plate in one request."""
-
-    plate: str
-    change: str
-
-
-class PossibleAnswer(Record):
-    """A possible answer, as an argument of the next request."""
-
-    option: str
-    column: str | None
-    word: str | None
-    meaning: str
-    others: tuple[str, ...]
-
-
-class ListQuestion(Record):
-    """A question about something in a file that is not understood."""
-
-    kind: str
-    reason: str
-    advice: str
-    answers: tuple[PossibleAnswer, ...]
-    column: str | None
-    values: tuple[str, ...]
-    lines: tuple[int, ...]
-    row_count: int
-
-
 class PreviewedChange(Record):
     """The entries of a plate before and after an import."""
 
@@ -1099,37 +1069,6 @@ class PreviewedChange(Record):
     takes_away: bool
     before: tuple[LaterPeriod, ...]
     after: tuple[LaterPeriod, ...]
-
-
-class ListColumn(Record):
-    """A column of a file."""
-
-    column: str
-    name: str
-    meaning: str | None
-    example: str
-    has_statuses: bool
-
-
-class ListPreview(ListAnswer[PreviewedPlate]):
-    """What a file of known plates holds."""
-
-    items: tuple[PreviewedPlate, ...]
-    left_out: tuple[FailedRow, ...]
-    columns: Mapping[str, str]
-    unused: tuple[str, ...]
-    warnings: tuple[str, ...]
-    remarks: tuple[Remark, ...] = ()
-    questions: tuple[ListQuestion, ...]
-    question: ListQuestion | None
-    held_removals: int
-    last_removals: int
-    plates: int
-    blocked: int
-    changes: tuple[PreviewedChange, ...]
-    unchanged: int
-    header: tuple[ListColumn, ...]
-    without_car: int
 
 
 # --- end of the generated classes
@@ -1216,8 +1155,3 @@ class Event(Record):
     def _values_in(document: Mapping[str, Any]) -> Mapping[str, Any]:
         of_all = {*ENVELOPE, *Event.__annotations__} - {"text", "stay_s"}
         return {**document, "more": {key: it for key, it in document.items() if key not in of_all}}
-
-
-def event_of(document: Mapping[str, Any]) -> Event:
-    """An event, with the fields of its type under ``more``."""
-    return answer_of(Event, document)

@@ -9,13 +9,14 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import Final
 
-from parkingd.client.answers import Event, event_of
+from parkingd.client.answers import Event
 from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
 from parkingd.client.control.choice import Choice
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
 from parkingd.client.operations.event_stream import follow, with_missed
 from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
+from parkingd.client.records import answer_of
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.values.cursors import Cursor
@@ -135,7 +136,7 @@ def shared_events(pages: Iterator[list[Document]]) -> Events:
     NoAnswer."""
 
     def events_of(page: list[Document]) -> list[Event]:
-        return [event_of(each | {"seq": 0}) for each in page]
+        return [answer_of(Event, each | {"seq": 0}) for each in page]
 
     return Events(map(events_of, chain([next(pages)], pages)))
 
@@ -164,7 +165,8 @@ def _events_of(
             reader.release()
             # A reader that starts at 0 has missed nothing: older events have merely expired.
             has_expired_start = after == 0 and page and page[0].get("first") == 1
-            yield list(map(event_of, page[1:] if has_expired_start and page[0]["count"] else page))
+            events = page[1:] if has_expired_start and page[0]["count"] else page
+            yield [answer_of(Event, it) for it in events]
     except BrokenPipeError:
         return
     except Error as error:

@@ -196,13 +196,15 @@ def _alternatives(hint: Any) -> list[Any]:
 
 def _plain_types(hint: Any) -> frozenset[type]:
     """The types of the JSON values that need no conversion."""
-    return frozenset(it for it in _alternatives(hint) if it in (str, int, float, bool, NoneType))
+    return frozenset((str, bytes, int, float, bool, NoneType)).intersection(_alternatives(hint))
 
 
 def _reader(hint: Any, is_tolerant: bool) -> _Reader:
     """The function that converts a JSON value to this type, or returns `_MISFIT`."""
     plain_types = _plain_types(hint)
     converters = [it for each in _alternatives(hint) if (it := _converter(each, is_tolerant))]
+    if not plain_types:
+        return converters[0]
 
     def read(value: object) -> object:
         if type(value) in plain_types:
@@ -223,7 +225,7 @@ def _converter(hint: Any, is_tolerant: bool) -> _Reader | None:
     if hint is Any:
         return lambda value: value
     if _is_record(hint):
-        return lambda value: _record_reader(hint, is_tolerant)(value)
+        return _record_reader(hint, is_tolerant)
     match get_origin(hint), get_args(hint):
         case origin, (_, item) if origin is Mapping:
             return _mapping_reader(_reader(item, is_tolerant), is_tolerant)

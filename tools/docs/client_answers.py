@@ -48,7 +48,7 @@ _ANSWERS: Final = (
     document_shapes.Counts,
     document_shapes.PastList,
     document_shapes.EventList,
-    document_shapes.ListPreview,
+    document_shapes.PreviewedChange,
 )
 
 _LANE_ANSWERS: Final = (
@@ -58,6 +58,9 @@ _LANE_ANSWERS: Final = (
     outcomes.Vehicle,
     outcomes.UnmatchedList,
 )
+
+_WITHOUT_ENVELOPE: Final = (outcomes.Lot, document_shapes.PreviewedChange)
+"""These are also, or only, a part of another answer."""
 
 _WITHOUT_CLASS: Final = (outcomes.LogPage, Failure)
 """Programs get `Event` objects and exceptions instead."""
@@ -72,7 +75,6 @@ _CLASS_NAMES: Final = {
     "GateRow": "Gate",
     "GroupRow": "GroupSpaces",
     "LimitRow": "GroupLimit",
-    "ListAnswer": "PossibleAnswer",
     "Lot": "LotCounts",
     "MemberRow": "Member",
     "RefusalRow": "DeviceRefusal",
@@ -128,7 +130,7 @@ def _sources(answers: tuple[type, ...]) -> dict[str, str]:
     module = _Module()
     for answer in answers:
         if answer not in _WITHOUT_CLASS:
-            module.add_record(answer, is_answer=answer is not outcomes.Lot)  # `Status` has one too.
+            module.add_record(answer, is_answer=answer not in _WITHOUT_ENVELOPE)
     return module.sources
 
 

@@ -6,6 +6,7 @@ from parkingd.cli.text.times import parse_time
 from parkingd.client.errors import Error
 from parkingd.client.operations.searches import ANYTHING, older, similar, where
 from parkingd.client.records import as_document
+from parkingd.formats.documents.document_values import Document
 from parkingd.system.clock import wall_ms
 
 
@@ -28,4 +29,6 @@ def run_where(session: Session) -> int:
 def list_older(session: Session) -> int:
     """List the cars that entered before ``--older-than``."""
     before_ms = parse_time("--older-than", session.args.older_than, wall_ms())
-    return session.emit(as_document(older(session.call, before_ms)))
+    items: list[Document] = []
+    found = older(session.call, before_ms, items.extend)
+    return session.emit(as_document(found) | {"items": items})

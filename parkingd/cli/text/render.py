@@ -9,7 +9,7 @@ Invariant: untrusted text cannot move the cursor or break a column, because ever
 not printable is escaped.
 """
 
-# ruff: noqa: PLC0415 - a table that needs the classes of answers is loaded when it is printed
+# ruff: noqa: PLC0415 - the words for one kind of answer are loaded when it is printed
 
 import json
 import unicodedata
@@ -19,7 +19,6 @@ from typing import Any, Final
 from parkingd.carpark.api.denials import Denial
 from parkingd.cli.text import colours
 from parkingd.cli.text.error_text import shortened
-from parkingd.cli.text.modes import gate_mode_note, source_note, with_admission_note
 from parkingd.cli.text.report_table import GROUP_COLUMNS, group_rows, report_rows
 from parkingd.cli.text.times import local_time
 from parkingd.formats.documents.document_values import ENVELOPE, Document
@@ -278,6 +277,8 @@ def _table_items(document: Document) -> list[Document]:
 
 
 def _with_mode_note(setting: Document) -> Document:
+    from parkingd.cli.text.modes import source_note
+
     note = source_note(setting.get("source"), setting.get("until"))
     return setting | {"reason": ": ".join(filter(None, (note, setting["reason"])))}
 
@@ -309,9 +310,12 @@ def _cell(field: str, value: object) -> str:
 
 
 def _object_table(document: Document, colour: bool) -> Iterator[str]:
-    document = with_admission_note(document)
-    if isinstance(document.get("lot"), dict):
-        document["lot"] = with_admission_note(document["lot"])
+    if "lot" in document:
+        from parkingd.cli.text.modes import with_admission_note
+
+        document = with_admission_note(document)
+        if isinstance(document["lot"], dict):  # In a `Lot`, the field is its id.
+            document["lot"] = with_admission_note(document["lot"])
     fields = [
         (_label(field), _formatted(field, value))
         for field, value in _flat(
@@ -374,6 +378,8 @@ def _decision(decision: Document, colour: bool) -> str:
 def _gate_note(gate: Document) -> str:
     """The name of a gate and anything unusual about its owner or mode; empty if there is
     neither."""
+    from parkingd.cli.text.modes import gate_mode_note
+
     return "; ".join(filter(None, (gate.get("name"), _owner_note(gate), gate_mode_note(gate))))
 
 
