@@ -210,6 +210,7 @@ def test_items_have_the_fields_of_the_contract() -> None:
         "version",
         "events_behind",
         "synced_s",
+        "is_observer",
     }
     assert first(ReadGates()) == {
         "gate": 1,
