@@ -47,7 +47,8 @@ def _wait_with_retries(session: Session, args: dict[str, Any]) -> Wait:
             choice = session.choice
             return await_equal(session.call, choice, args, answer) if choice else answer
         except Error as error:
-            if error.code != CODE_NO_DAEMON or time.monotonic() + START_POLL_S >= until_s:
+            is_late = time.monotonic() + START_POLL_S >= until_s
+            if error.code != CODE_NO_DAEMON or is_late or session.is_remote:  # That has retried.
                 raise
             if not is_reported and session.output == "table":
                 session.note(error.code, f"{error.reason}: waiting for it")

@@ -179,6 +179,12 @@ def test_an_import_sends_its_unanswered_batches_to_the_next_node_in_order(
     assert [row.plate for rows in sent for row in rows] == plates
 
 
+def test_a_wait_says_why_no_node_was_reachable(closed: str) -> None:
+    failed = ctl_plain("wait", "--for=ready", f"--control={closed}", "--timeout=0.3", "-o", "table")
+    assert failed.status == 3
+    assert failed.err.count("Connection refused") == 1
+
+
 def test_a_wait_without_time_checks_once(gary: RunningServer) -> None:
     with parkingd.connect(serve_http(gary)) as park, suppress(parkingd.NoAnswer):
         park.wait("synced", timeout=0)

@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.carpark.api import access_commands as access
 from parkingd.carpark.api.command_parsing import parse_command
-from parkingd.carpark.api.outcomes import Change, Token, TokenList
+from parkingd.carpark.api.outcomes import Change, Decision, Token, TokenList
 from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from tests.support.scripted import Box, Stage
@@ -96,6 +96,25 @@ def test_a_request_that_only_removes_an_entry_is_remembered_too(pair: tuple[Box,
     add(a, 1, 3, only_group="hotel")
     assert add(a, 5, 7, request=ID, **moved).warnings == ("repeated",)
     assert len(entries(a)) == 2
+
+
+def test_a_car_that_has_left_stays_out(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    retry_after_death(a, b, lambda box: box.track(PLATE, ID))
+    b.exit(PLATE)
+    bring_back(a)
+    assert not a.shown(PLATE) | b.shown(PLATE)
+
+
+def test_an_admitted_car_is_inside_although_its_retry_was_denied(pair: tuple[Box, Box]) -> None:
+    a, b = pair
+    a.stage.partition("a")
+    a.stage.pass_ms(10_000)
+    add(b, access="deny")
+    enter = parse_command("enter", {"plate": PLATE, "gate": 1, "request": ID})
+    assert [box.ask(enter, Decision).reason for box in pair] == ["ok", "plate_denied"]
+    bring_back(a)
+    assert len(b.shown(PLATE)) == 1
 
 
 def entries(box: Box) -> list:
