@@ -203,7 +203,7 @@ def _reader(hint: Any, is_tolerant: bool) -> _Reader:
     """The function that converts a JSON value to this type, or returns `_MISFIT`."""
     plain_types = _plain_types(hint)
     converters = [it for each in _alternatives(hint) if (it := _converter(each, is_tolerant))]
-    if not plain_types:
+    if converters and not plain_types:
         return converters[0]
 
     def read(value: object) -> object:

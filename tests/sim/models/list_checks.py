@@ -173,7 +173,7 @@ class Checks:
         lot, node, box = self.lot, self.node, self.node.box
         outlook = node.http("list", plate=plate)["outlook"]
         assert node.hour_of(outlook["until"]) == _next_change(copy(lot), plate)
-        found = search_item(box.node.office, plate, "exact", None, box.now)["listed"]
+        found = search_item(box.node.office, plate, "exact", None, box.now).listed
         for state in (outlook["state"], found and found["state"]):
             assert (state if state in ("valid", "blocked") else None) == lot.standing(plate)
         arrival = Arrival(plate, "", "", box.now.wall_ms, box.now.wall_ms)
