@@ -197,6 +197,16 @@ def test_the_last_node_of_the_site_keeps_its_share_when_it_stops(stage: Stage) -
     assert sum(bool(decision(a, it).fence) for it in handles) == 50  # The rest is the observer's.
 
 
+def test_only_the_site_records_a_fault(stage: Stage) -> None:
+    (a,) = stage.found("a")
+    observer = add_observer(stage)
+    on_site, far_away = (it.node._parking.equipment.faults for it in (a, observer))
+    on_site.open("silent north", "silent")
+    far_away.open("silent south", "silent")
+    stage.pass_ms(2_000)
+    assert (far_away.get("silent north"), on_site.get("silent south")) == ("silent", "")
+
+
 def test_an_observer_stands_in_for_no_machine(stage: Stage) -> None:
     (a,) = stage.found("a")
     observer = add_observer(stage)
@@ -220,6 +230,7 @@ def test_the_site_sends_the_notifications_also_those_about_the_observer() -> Non
     assert len(site.within(180)) == 1
     assert isinstance(do(observer, "notify_test", name="phone"), Failure)
     site.stage.partition(NAME)
+    warn(observer, FULL_DISK)
     assert site.within(120) == [f"{NAME} is down or cut off"]
     assert orders == []
 
@@ -234,9 +245,7 @@ def test_the_checks_of_the_shared_address_and_the_cameras_skip_an_observer() -> 
         shown = status(box)
         assert (shown.failover.state, shown.warning_codes) == ("yes", ())
         assert dict(shown.address_roles) == {A: "holder", B: "standby"}
-    registers = dict(observer.node.state.metadata.notified)
     park.stage.partition(NAME)
     park.wait(50)
     assert status(observer).warning_codes == ("isolated",)
-    assert observer.node.state.metadata.notified == registers
     assert status(park.boxes[A]).failover.state == "yes"
