@@ -128,3 +128,8 @@ def test_only_the_differences_of_the_clients_times_count(
 
 def test_the_paths_are_not_in_the_openapi_document() -> None:
     assert not [it for it in openapi()["paths"] if "control" in it]
+
+
+@pytest.mark.parametrize("times", [(None, 10), (10, None)])
+def test_a_frame_with_only_one_time_is_a_first_attempt(port: Port, times: tuple) -> None:
+    assert port.ask("track", CAR, "lane", *times).status == 200
