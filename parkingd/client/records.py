@@ -196,7 +196,8 @@ def _alternatives(hint: Any) -> list[Any]:
 
 def _plain_types(hint: Any) -> frozenset[type]:
     """The types of the JSON values that need no conversion."""
-    return frozenset((str, bytes, int, float, bool, NoneType)).intersection(_alternatives(hint))
+    plain = (str, bytes, int, float, bool, NoneType)
+    return frozenset(it for it in _alternatives(hint) if it in plain)
 
 
 def _reader(hint: Any, is_tolerant: bool) -> _Reader:
