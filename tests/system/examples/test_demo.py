@@ -34,6 +34,8 @@ from parkingd.cli.demo.show import (
     opening_of,
     past_of,
 )
+from parkingd.client.answers import Decision, Exit
+from parkingd.client.records import answer_of
 from parkingd.core.time.zones import offset_at
 from tests import ROOT
 from tests.support.emulator import Emulator
@@ -276,14 +278,14 @@ class FakeNodes(Lanes):
     def import_cars(self, movements: Sequence[Movement]) -> None:
         self.inside = {each.plate for each in movements}
 
-    def move(self, movement: Movement) -> dict[str, Any]:
+    def move(self, movement: Movement) -> Decision | Exit:
         if not movement.enters:
             self.inside.remove(movement.plate)
-            return {}
+            return answer_of(Exit, {}, is_tolerant=True)
         if len(self.inside) >= self.spaces:
-            return {"decision": "denied"}
+            return answer_of(Decision, {"decision": "denied"}, is_tolerant=True)
         self.inside.add(movement.plate)
-        return {"decision": "admitted"}
+        return answer_of(Decision, {"decision": "admitted"}, is_tolerant=True)
 
     def kill(self, name: str) -> None:
         self.incidents.append(("killed", name))
