@@ -34,8 +34,9 @@ CERTIFY, SET_UP_ETCD, _ = blocks_under(DOCS / "operate/strong.md", "On three mac
 (IMPORT,) = blocks_under(DOCS / "operate/strong.md", "From local to strong, and back")
 EXPORT_DEVICES, _ = blocks_under(DOCS / "lane/devices.md", "Export, edit, apply")
 ACCOUNTS, NIGHTLY = blocks_under(DOCS / "office/tickets.md", "A nightly import")
+NEW_TOKEN, REMOTE_COMMAND = blocks(DOCS / "programs/remote.md", "sh")
 TYPED: Final = {BACK_UP, RESTORE_BY_HAND, EXPORT, NEW_COOKIE, USE_COOKIE, SET_ASIDE}
-TYPED.update((INSTALL_BY_HAND, CERTIFY, SET_UP_ETCD, IMPORT, EXPORT_DEVICES, NIGHTLY))
+TYPED.update((INSTALL_BY_HAND, CERTIFY, SET_UP_ETCD, IMPORT, EXPORT_DEVICES, NIGHTLY, NEW_TOKEN))
 
 DESTRUCTIVE: Final = re.compile(
     r"\b(rm|mv|cp|tee|del) |(?<!\S)>(?! /dev/null) |-keyout|--purge|remove --all|import .*--replace"
@@ -118,6 +119,14 @@ def test_a_saved_cookie_outlasts_a_change_of_the_cookie(shared: Clone) -> None:
     shared.type(f"rm ~/lane-1.db\n{BACK_UP}")
     assert shared.type("cat ~/cookie.~1~ ~/cookie") == old + new
     assert_private(shared, "~/cookie* ~/lane-1.db")
+
+
+def test_a_token_file_is_kept_and_lets_a_remote_client_in(shared: Clone) -> None:
+    shared.type(NEW_TOKEN)
+    shared.type(NEW_TOKEN, status=1)
+    assert_private(shared, "token")
+    here = REMOTE_COMMAND.replace("10.0.0.1:9746", "127.0.0.1:1").replace("10.0.0.2", "127.0.0.1")
+    assert f"inside\t{len(CARS)}\n" in shared.type(here)
 
 
 def test_an_export_of_the_devices_keeps_a_hand_written_file(shared: Clone) -> None:

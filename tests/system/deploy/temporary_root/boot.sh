@@ -15,5 +15,6 @@ for device in null urandom; do
     mount --bind "/dev/$device" "$root/dev/$device"
 done
 mount --mkdir --types proc --read-only proc "$root/proc"
+ln -s /proc/self/fd "$root/dev/fd"
 ip link set lo up
 exec chroot "$root" sh -c "echo $outer_pid; cat"
