@@ -7,25 +7,27 @@ meanwhile is not removed. Request ids are derived from one id, so a retry is saf
 
 from hashlib import blake2b
 
-from parkingd.client.answers import Change, Stay, VehicleList
+from parkingd.client.answers import Change
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
-from parkingd.client.records import answer_of, answer_to
+from parkingd.client.operations.stay_rows import StayRow, scan_stays
+from parkingd.client.records import answer_of
 from parkingd.core.time.ids import REQUEST_ID_BYTES
-from parkingd.formats.documents.document_values import envelope, ms_of
+from parkingd.formats.documents.document_values import envelope, rfc3339
 from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 
 def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> Change:
     """Remove all cars, or those that entered before this time."""
+    before = None if before_ms is None else rfc3339(before_ms)
     chosen: list[tuple[str, str, int]] = []
 
-    def take(stays: list[Stay]) -> None:
-        old = (stay for stay in stays if before_ms is None or ms_of(stay.since) < before_ms)
-        chosen.extend((stay.plate, *stay.dot) for stay in old)
+    def take(stays: list[StayRow]) -> None:
+        old = (stay for stay in stays if before is None or stay["since"] < before)
+        chosen.extend((stay["plate"], *stay["dot"]) for stay in old)
 
-    found = answer_to(VehicleList, ask, "vehicles", {}, take)
+    found = scan_stays(ask, take)
     closed: list[list[str | int]] = []
     chosen.reverse()
     while chosen:

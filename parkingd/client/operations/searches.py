@@ -8,6 +8,7 @@ from typing import Final
 
 from parkingd.client.lane_answers import Stay, Vehicle, VehicleList
 from parkingd.client.operations.asking import Ask, TakeItems
+from parkingd.client.operations.stay_rows import StayRow, scan_stays
 from parkingd.client.records import amended, answer_of, answer_to, as_document
 from parkingd.core.plates.normalization import (
     REGION_MARK,
@@ -17,7 +18,7 @@ from parkingd.core.plates.normalization import (
 )
 from parkingd.core.plates.similarity import index_of, search
 from parkingd.errors import UsageError
-from parkingd.formats.documents.document_values import Document, ms_of
+from parkingd.formats.documents.document_values import Document, rfc3339
 from parkingd.protocol.values.limits import RAW_LENGTH_MAX
 
 ANYTHING: Final = "*"
@@ -35,13 +36,13 @@ def where(ask: Ask, plate: str, take_items: TakeItems | None = None) -> Vehicle:
     items: list[Document] = []
     is_inside = False
 
-    def take(stays: list[Stay]) -> None:
+    def take(stays: list[StayRow]) -> None:
         nonlocal is_inside
-        matching = [as_document(stay) for stay in stays if matches(stay.plate)]
+        matching = [dict(stay) for stay in stays if matches(stay["plate"])]
         is_inside = is_inside or bool(matching)
         (take_items or items.extend)(matching)
 
-    found = answer_to(VehicleList, ask, "vehicles", {}, take)
+    found = scan_stays(ask, take)
     fields = {"kind": "Vehicle", "plate": pattern, "inside": is_inside, "items": items}
     return answer_of(Vehicle, as_document(found) | fields)
 
@@ -73,28 +74,29 @@ def similar(ask: Ask, plate: str) -> VehicleList:
     if (key := normalise_plate(plate)) is None:
         raise UsageError(f"{plate[:32]!r} is not a plate", "give 1 to 16 letters or digits")
     index = index_of([key])
-    best: list[tuple[int, str, Stay]] = []
+    best: list[tuple[int, str, StayRow]] = []
 
-    def take(stays: list[Stay]) -> None:
-        costs = {other: cost for _, cost, other in search(index, [it.plate for it in stays])}
-        best.extend((costs[it.plate], it.plate, it) for it in stays if it.plate in costs)
+    def take(stays: list[StayRow]) -> None:
+        costs = {other: cost for _, cost, other in search(index, [it["plate"] for it in stays])}
+        best.extend((costs[it["plate"]], it["plate"], it) for it in stays if it["plate"] in costs)
         best[:] = sorted(best, key=lambda each: each[:2])[:SIMILAR_MAX]
 
-    found = answer_to(VehicleList, ask, "vehicles", {}, take)
-    return amended(found, items=tuple(it for _, _, it in best))
+    found = scan_stays(ask, take)
+    return amended(found, items=tuple(answer_of(Stay, it) for _, _, it in best))
 
 
 def older(ask: Ask, before_ms: int, take_items: TakeItems | None = None) -> VehicleList:
     """The cars that entered before this time, oldest first: possible missed exits. They are sorted
     as text, which takes a third of the memory of objects."""
+    before = rfc3339(before_ms)
     lines: list[str] = []
 
-    def take(stays: list[Stay]) -> None:
+    def take(stays: list[StayRow]) -> None:
         for stay in stays:
-            if (since_ms := ms_of(stay.since)) < before_ms:
-                lines.append(f"{since_ms:015d}{len(lines):09d} {json.dumps(as_document(stay))}")
+            if stay["since"] < before:
+                lines.append(f"{stay['since']}{len(lines):09d} {json.dumps(stay)}")
 
-    found = answer_to(VehicleList, ask, "vehicles", {}, take)
+    found = scan_stays(ask, take)
     lines.sort()
     items: list[Document] = []
     for start in range(0, len(lines), PAGE_ITEMS):
