@@ -45,6 +45,8 @@ class _OfDataclass:
         self._name = name
 
     def __get__(self, record: object, kind: type) -> object:
+        if isinstance(record, type):  # `inspect.signature` binds a method to its own class.
+            kind = record
         found = getattr(_dataclass_of(kind), self._name)
         return found.__get__(record, kind) if callable(found) else found
 

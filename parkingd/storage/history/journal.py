@@ -19,6 +19,7 @@ still on the disk.
 
 import asyncio
 import contextlib
+import math
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -256,14 +257,16 @@ class JournalReader:
 
     def _holes(self, reader: _Reader) -> tuple[Hole, ...]:
         """The holes that the reader has passed, in order. A gap in the numbers is one, because the
-        database before it may have had further lines."""
+        database before it may have had further lines. A reader that starts at 0 asks for no more
+        than the journal has, so it passes no hole before its first car."""
         start, holes = reader.start, dict(reader.holes)
-        for before, upto in self._gaps:
-            is_new = (
-                upto >= seq_of_clock(start.time_ms) if start.is_searching else before or start.seq
-            )
+        for _, upto in self._gaps:
+            is_new = not start.is_searching or upto >= seq_of_clock(start.time_ms)
             if is_new and start.seq < upto <= reader.position:
                 holes["new_database"] = upto
+        if start.seq == 0 and not start.is_searching:
+            first = next((it.seq for it in reader.found if it.plate), math.inf)
+            holes = {why: seq for why, seq in holes.items() if seq > first or why == "other_node"}
         return tuple(Hole(seq, why) for why, seq in sorted(holes.items(), key=itemgetter(1)))
 
     def _matches(self, line: Occurrence, wanted: LineFilter) -> bool:

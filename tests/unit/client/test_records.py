@@ -2,7 +2,9 @@
 
 import copy
 import dataclasses
+import inspect
 import pickle
+import pydoc
 from datetime import UTC, datetime
 
 import pytest
@@ -107,3 +109,8 @@ def test_pages_arrive_as_objects() -> None:
     stays: list[Stay] = []
     assert not answer_to(VehicleList, ask, "vehicles", {}, stays.extend).items
     assert stays == [STAY]
+
+
+def test_an_answer_class_has_a_signature_for_help_and_editors():
+    assert "plate" in inspect.signature(answers.Decision).parameters
+    assert "decision" in pydoc.render_doc(answers.Decision)

@@ -17,6 +17,7 @@ from tests.unit.storage.journal_harness import (
     RING,
     WALL_MS,
     Harness,
+    line,
     on_disk,
     small_ring,  # noqa: F401 - a fixture
 )
@@ -40,8 +41,8 @@ class Journal(Harness):
     def add(self, replica, event, after_ms=0, type_="entered"):
         if event:
             self.vector[replica] = max(event, self.vector.get(replica, 0))
-        line = Occurrence(next(self.seqs), WALL_MS + after_ms, type_, replica=replica, event=event)
-        self.append(line)
+        at_ms = WALL_MS + after_ms
+        self.append(Occurrence(next(self.seqs), at_ms, type_, replica=replica, event=event))
 
     async def follow(self, cursor, limit=3, **asked):
         """The dots or types up to the end, the reasons of the holes, and the last cursor."""
@@ -152,6 +153,19 @@ def test_a_restore_is_a_hole_for_the_readers_that_pass_it(tmp_path):
             assert (await journal.follow(cursor))[:2] == ([(A, 1)], holes)
 
     on_disk(tmp_path, act)
+
+
+@pytest.mark.parametrize(("cars_before", "holes"), [(0, []), (1, ["snapshot"])])
+def test_a_reader_from_the_start_passes_no_hole_before_its_first_car(tmp_path, cars_before, holes):
+    async def act(journal):
+        journal.add(A, 1, type_="replica_joined")
+        for _ in range(cars_before):
+            journal.append(line(next(journal.seqs)))
+        journal.add(A, None, type_="snapshot_joined")
+        journal.append(line(next(journal.seqs)))
+        assert (await journal.follow(Cursor("0b", 0), limit=9))[1] == holes
+
+    stored(tmp_path, act)
 
 
 def test_a_cursor_without_a_checkpoint_continues_at_the_end_of_another_journal(tmp_path):
