@@ -72,12 +72,14 @@ def test_a_cursor_gets_old_and_late_events_from_another_node(site, monkeypatch, 
     larry.read("track", "NEW444", 1)
     for name, value in site.environment("read", ["larry", "harry"]).items():
         monkeypatch.setenv(name, value)
-    words = "watch", "--json", "--type", "entered", "--timeout", TIMEOUT_S, "--from"
+    words = "watch", "--output", "jsonl", "--type", "entered", "--timeout", TIMEOUT_S, "--from"
     lines = list(map(json.loads, ctl_plain(*words, cursor, "--count", 3).out.splitlines()))
     assert [it["plate"] for it in lines] == ["LATE11", "OLD333", "NEW444"]
     assert ctl_plain(*words, lines[0]["seq"]).status == 2, "a number is valid on one node"
     again = ctl_plain(*words, lines[0]["cursor"], "--count", 1)
     assert again.document["plate"] == "OLD333"
+    row = ctl_plain(*words, cursor, "--count", 1, "--output", "tsv").out.splitlines()[1]
+    assert row.endswith("\tLATE11\t1\tlarry\tby track")
     failed = ctl_plain(*words, cursor, "--stop-on-error", "--", "grep", "-q", "LATE11")
     assert f"--from {lines[0]['cursor']}" in failed.err
 

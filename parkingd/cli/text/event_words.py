@@ -12,7 +12,7 @@ from parkingd.protocol.api.event_types import DENIED, RECOUNTED
 
 _FIELDS: Final = frozenset(
     {"seq", "type", "time", "plate", "gate", "member"}
-    | {"request", "dot", "replica", "fence", "code", *ENVELOPE}
+    | {"request", "dot", "replica", "fence", "code", "cursor", *ENVELOPE}
 )
 """Fields that have their own column, or that are only useful to programs."""
 
