@@ -58,6 +58,8 @@ def test_a_stream_has_each_car_once_through_the_loss_of_its_node(site, fault):
 
 def test_a_cursor_gets_old_and_late_events_from_another_node(site, monkeypatch, tmp_path):
     gary, larry = site.nodes["gary"], site.nodes["larry"]
+    until(lambda: gary.plates() == larry.plates(), "gary has the cars of the earlier tests")
+    gary.wait_for("synced")
     with site.connect("read", ["gary"]) as reader:
         events = reader.watch(types=["entered"])
         gary.read("isolate", "60s")

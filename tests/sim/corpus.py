@@ -11,8 +11,8 @@ type Seed = tuple[str, int] | tuple[str, int, str]
 
 GATE_SEEDS: Final = {
     "exact": (*range(10), 13, 18, 21),
-    "site": (*range(22), 40, 87),
-    "storm": (*range(7), 9, 10, 12, 16, 18, 30, 32, 14, 27),
+    "site": (*range(22), 32, 40, 87),
+    "storm": (*range(7), 9, 10, 12, 16, 18, 30, 31, 32, 14, 27),
     "strong": range(5, 9),
 }
 """Tier -> the seeds that ``.ci/run`` plays. They draw every world and every kind of fault."""

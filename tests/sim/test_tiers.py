@@ -28,7 +28,7 @@ def test_a_site_has_one_or_two_kinds_of_faults_and_often_two_nodes():
     drawn = seeds_of(Tier.SITE)
     assert {len(it.kinds) for it in drawn} == {1, 2}
     assert {kind for it in drawn for kind in it.kinds} == set(SITE_KINDS)
-    assert sum(it.nodes == 2 for it in drawn) == 50
+    assert sum(it.nodes - it.has_observer == 2 for it in drawn) == 50
     gaps = {begin - end for it in drawn for (_, end), (begin, _) in pairwise(it.episodes)}
     assert gaps == {CALM_MS}
 
