@@ -204,7 +204,7 @@ def test_an_installation_by_hand_replaces_no_cookie(blank: Clone) -> None:
 
 def test_the_certificates_and_settings_of_etcd_are_kept(blank: Clone) -> None:
     root = blank.machine.root
-    blank.type("mkdir /etc/default /etc/ssl; ln -s /proc/self/fd /dev/fd")
+    blank.type("mkdir /etc/default /etc/ssl")
     shutil.copy(Path("/etc/ssl/openssl.cnf"), root / "etc/ssl")
     blank.type("echo etcd:x:7:7::/: >> /etc/passwd; echo earlier > /etc/default/etcd")
     blank.type("for it in apt systemctl; do install /stand-ins/sync /stand-ins/$it; done")

@@ -15,6 +15,7 @@ from replay_day import Replay, recorded_hours
 from three_terminals import Terminal
 
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
+from parkingd.formats.documents.document_values import envelope
 from tests import ROOT
 from tests.support.polling import TIMEOUT_S
 from tests.support.programs import WITH_PRIORITY
@@ -228,7 +229,8 @@ class FakeNodes(LaneComputers):
             case "vehicles":
                 return {"items": [{"plate": plate} for plate in self.answers[name]]}
             case "digest":
-                return {"items": [{"root": name, "nodes": [name]} for name in self.answers]}
+                groups = [{"root": name, "nodes": [name]} for name in self.answers]
+                return envelope("Digest", name, 0, {"items": groups, "unreachable": []})
             case "import_rows":
                 return {"accepted": len(args["rows"])}
             case _:
