@@ -271,7 +271,8 @@ spec:
           # Missing members that answer Prometheus are one fault, with the code `partition`.
           expr: >-
             max by (namespace, job, code, severity, subject) (parkingd_warning{notifies="true"} unless parkingd_warning_deferred
-            unless (parkingd_warning{code="member_missing"} and on (namespace, job, subject) label_replace(parkingd_build_info, "subject", "$1", "node", "(.+)")))
+            unless (parkingd_warning{code="member_missing"} and on (namespace, job, subject)
+            label_replace(parkingd_build_info, "subject", "$1", "node", "(.+)")))
             or label_replace(max by (namespace, job, severity)
             (parkingd_warning{code="member_missing"} and on (namespace, job, subject) label_replace(parkingd_build_info, "subject", "$1", "node", "(.+)")),
             "code", "partition", "", "")

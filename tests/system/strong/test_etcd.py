@@ -158,10 +158,8 @@ def test_an_old_cursor_replays_nothing_that_a_restored_node_reads_from_etcd(clus
     gary = start(cluster, "gary", one)
     gary.read("track", "NEW333", 1)
     answer = gary.ctl("watch", "--from", cursor + 1, "--type", "entered", "--count", 1)
-    assert (json.loads(answer.out)["plate"], json.loads(answer.err)["code"]) == (
-        "NEW333",
-        "snapshot",
-    )
+    found = [it.get("plate") or it["reason"] for it in map(json.loads, answer.out.splitlines())]
+    assert found == ["new_database", "snapshot", "NEW333"]
     until(lambda: "SEEN11" in gary.ctl("log", "--shared").out, "the shared journal has the car")
 
 
