@@ -5,7 +5,6 @@ from pathlib import Path
 from typing import get_args
 
 import pytest
-from mypy import api
 
 from parkingd.client.answers import Event
 from parkingd.client.car_park import Mode
@@ -45,6 +44,7 @@ def test_the_duration_of_a_stay_is_a_field_and_remains_in_more() -> None:
 def test_mypy_finds_a_misspelt_decision_reason_or_field(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    api = pytest.importorskip("mypy.api", reason="needs the extra `dev`")
     monkeypatch.setenv("MYPYPATH", str(ROOT))
     flags = ["--strict", "--config-file=", "--follow-imports=silent", f"--cache-dir={tmp_path}"]
     report, _, _ = api.run([*flags, "-c", PROGRAM])
