@@ -220,7 +220,7 @@ def test_lines_stamped_by_a_wrong_clock_get_corrected_times(node: Node) -> None:
     foreign, later = line(3, WALL_MS)._replace(event=9, replica=7), line(4, WALL_MS + 1)
     node.commit(Persist(journal=(noted, entered, foreign, later), token=1))
     moved = MovedLines(1, 3, own, WALL_MS)
-    node.commit(Persist(journal_moved=(moved,), journal_before=WALL_MS, token=2))
+    node.commit(Persist(journal_moved=(moved,), token=2))
     right = [moved.moved(noted), moved.moved(entered)]
     assert [each.at_ms for each in right] == [WALL_MS + 5, WALL_MS + 6]
     assert node.lines() == [*right, foreign, later]
@@ -229,6 +229,9 @@ def test_lines_stamped_by_a_wrong_clock_get_corrected_times(node: Node) -> None:
     again = [back.moved(each) for each in right]
     assert [(each.at_ms, dict(each.detail)["moved_ms"]) for each in again] == [(0, -5), (0, -6)]
     assert node.lines() == [*again, foreign, later]
+    # Expiry comes last, because it continues in the background. It uses the corrected times.
+    node.commit(Persist(journal_moved=(moved,), journal_before=WALL_MS, token=4))
+    assert node.lines() == [*map(moved.moved, again), foreign, later]
     assert [moved.has(each) for each in (noted, entered, foreign, later)] == [
         *(True, True, False, False)
     ]
