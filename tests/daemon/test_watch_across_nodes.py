@@ -11,7 +11,7 @@ from itertools import count, islice
 import pytest
 
 import parkingd
-from tests.support.harness import Cluster, ctl_plain
+from tests.support.harness import Cluster, agree, ctl_plain
 from tests.support.polling import TIMEOUT_S, until
 from tests.support.remote import RemoteSite
 
@@ -19,8 +19,16 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def site(shared_cluster: Cluster) -> RemoteSite:
+def shared_site(shared_cluster: Cluster) -> RemoteSite:
     return RemoteSite(shared_cluster, "gary", "harry", "larry")
+
+
+@pytest.fixture
+def site(shared_site: RemoteSite) -> RemoteSite:
+    """Every journal has the cars of the earlier tests, which a new stream would get otherwise."""
+    agree(list(shared_site.nodes.values()))
+    shared_site.settle()
+    return shared_site
 
 
 def plates_until(events, last):
@@ -58,8 +66,6 @@ def test_a_stream_has_each_car_once_through_the_loss_of_its_node(site, fault):
 
 def test_a_cursor_gets_old_and_late_events_from_another_node(site, monkeypatch, tmp_path):
     gary, larry = site.nodes["gary"], site.nodes["larry"]
-    until(lambda: gary.plates() == larry.plates(), "gary has the cars of the earlier tests")
-    gary.wait_for("synced")
     with site.connect("read", ["gary"]) as reader:
         events = reader.watch(types=["entered"])
         gary.read("isolate", "60s")
