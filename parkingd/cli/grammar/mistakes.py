@@ -8,9 +8,9 @@ from typing import Final
 
 from parkingd.cli.grammar.flags import PROGRAM
 
-_ON_ITS_MACHINE: Final = (
-    f"{PROGRAM} reaches only the daemons of this machine: run it on the other one, for example "
-    "with ssh, or use the HTTP API (docs/programs/http.md)"
+_ANOTHER_MACHINE: Final = (
+    "for another machine, give --control https://HOST:9746, and name the files of the token and "
+    "the CA in PARKINGD_TOKEN_FILE and PARKINGD_CA (docs/programs/remote.md)"
 )
 _COUNT: Final = (
     f"`{PROGRAM} set inside N` corrects the number of cars, and so the free spaces; "
@@ -63,7 +63,7 @@ _LIST_ACTIONS: Final = {
     "load upload read": f"{PROGRAM} list import FILE",
 }
 _FLAGS: Final = {
-    "--host -H --server --url --address --ip --port --remote --endpoint --token": _ON_ITS_MACHINE,
+    "--host -H --server --url --address --ip --port --remote --endpoint --token": _ANOTHER_MACHINE,
     "--config --data-dir --cookie --cookie-file": (
         f"that is a flag of parkingd; {PROGRAM} finds the daemon by --name and --runtime-dir"
     ),

@@ -31,7 +31,9 @@ from parkingd.system.service import has_service
 
 URL_SCHEMES: Final = ("https://", "http://")
 
-ONE_ADDRESS: Final = "give only that node's address, or run this on its machine"
+ONE_ADDRESS: Final = (
+    "run it on that node's machine; except for backup, isolate and leave, its address alone will do"
+)
 
 
 class Target(NamedTuple):

@@ -114,3 +114,8 @@ def test_pages_arrive_as_objects() -> None:
 def test_an_answer_class_has_a_signature_for_help_and_editors():
     assert "plate" in inspect.signature(answers.Decision).parameters
     assert "decision" in pydoc.render_doc(answers.Decision)
+
+
+def test_a_whole_number_is_read_as_a_float():
+    document = {"node": "gary", "at": "2027-01-01T00:00:00Z", "stay_s": 60}
+    assert repr(answer_of(answers.Exit, document, is_tolerant=True).stay_s) == "60.0"

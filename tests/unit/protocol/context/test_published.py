@@ -4,6 +4,7 @@ import pytest
 
 from parkingd.carpark.api.commands import WaitFor
 from parkingd.carpark.api.list_arguments import Condition
+from parkingd.protocol.api.facts import StorageFailed
 from tests.support.scripted import Stage
 
 SYNCED = WaitFor((Condition("synced", 1, False),))
@@ -38,3 +39,12 @@ def test_synced_waits_for_the_lines_that_were_due_and_for_no_later_ones(pair):
         b.observe(fact)
     assert b.answer(waiting).met
     assert [it.plate for it in b.lines("entered")] == ["KA1"]
+
+
+def test_synced_does_not_wait_for_a_failing_disk(pair):
+    a, b = pair
+    a.track("KA1")
+    waiting = b.submit(SYNCED)
+    b.observe(StorageFailed("the disk is full"))
+    b.stage.pass_ms(100)
+    assert b.answer(waiting).met
