@@ -5,6 +5,7 @@ import subprocess
 import sys
 import threading
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from itertools import count
 from pathlib import Path
@@ -32,8 +33,9 @@ ID = "3f0a9c5e7d214b86a1c2d3e4f5061728"
 
 
 @pytest.fixture(scope="module")
-def site(shared_cluster: Cluster) -> RemoteSite:
-    return RemoteSite(shared_cluster, "gary", "harry", "larry")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemoteSite]:
+    with Cluster(tmp_path_factory.mktemp("site")) as cluster:
+        yield RemoteSite(cluster, "gary", "harry", "larry")
 
 
 @pytest.fixture

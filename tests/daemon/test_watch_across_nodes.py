@@ -4,7 +4,9 @@ import json
 import shutil
 import threading
 from collections import Counter
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from itertools import count, islice
 
@@ -19,8 +21,9 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def shared_site(shared_cluster: Cluster) -> RemoteSite:
-    return RemoteSite(shared_cluster, "gary", "harry", "larry")
+def shared_site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemoteSite]:
+    with Cluster(tmp_path_factory.mktemp("site")) as cluster:
+        yield RemoteSite(cluster, "gary", "harry", "larry")
 
 
 @pytest.fixture
@@ -104,10 +107,11 @@ def test_a_stream_without_a_name_moves_on_to_another_local_node(cluster, monkeyp
         script = f'kill -9 {gary.process.pid}; echo $PARKINGD_PLATE $PARKINGD_CONTROL >> "$0"'
         seen = cluster.root / "seen"
         words = "watch", "--type", "entered", "--from", cursor, "--count", 2
-        with ThreadPoolExecutor() as pool:
+        # Only one thread may run a command, because that redirects the standard streams.
+        with ThreadPoolExecutor() as pool, closing(larry.client()) as client:
             shell = pool.submit(ctl_plain, *words, "--", "sh", "-c", script, seen)
             until(seen.exists, "the hook has run")
-            larry.read("track", "THIRD3", 1)
+            client.call("track", {"plate": "THIRD3", "gate": 1})
         assert shell.result().status == 0
         assert seen.read_text().split() == [
             *("SECOND", f"ipc://{gary.control}"),
