@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import signal
 import threading
 from collections import Counter
 from collections.abc import Iterator
@@ -103,19 +104,22 @@ def test_a_stream_without_a_name_moves_on_to_another_local_node(cluster, monkeyp
         larry.read("track", "FIRST1", 1)
         cursor = next(events).cursor
         larry.read("track", "SECOND", 1)
-        # The hook kills the node for the first event, and shows where its commands would go.
-        script = f'kill -9 {gary.process.pid}; echo $PARKINGD_PLATE $PARKINGD_CONTROL >> "$0"'
         seen = cluster.root / "seen"
+        hook = "sh", "-c", 'echo $PARKINGD_PLATE $PARKINGD_CONTROL >> "$0"', seen
         words = "watch", "--type", "entered", "--from", cursor, "--count", 2
-        # Only one thread may run a command, because that redirects the standard streams.
-        with ThreadPoolExecutor() as pool, closing(larry.client()) as client:
-            shell = pool.submit(ctl_plain, *words, "--", "sh", "-c", script, seen)
-            until(seen.exists, "the hook has run")
-            client.call("track", {"plate": "THIRD3", "gate": 1})
+        with ThreadPoolExecutor() as pool:
+            shell = pool.submit(ctl_plain, *words, "--", *hook)
+            until(lambda: seen.exists() and seen.read_text(), "the hook has run")
+            # The shell has chosen the first node that was ready, which is usually gary.
+            chosen, other = (gary, larry) if "gary" in seen.read_text() else (larry, gary)
+            with closing(other.client()) as client:  # A command would redirect the shell's output.
+                client.call("wait", {"conditions": [["inside", 2, False]]})
+                chosen.end(signal.SIGKILL)
+                client.call("track", {"plate": "THIRD3", "gate": 1})
         assert shell.result().status == 0
         assert seen.read_text().split() == [
-            *("SECOND", f"ipc://{gary.control}"),
-            *("THIRD3", f"ipc://{larry.control}"),
+            *("SECOND", f"ipc://{chosen.control}"),
+            *("THIRD3", f"ipc://{other.control}"),
         ]
         assert plates_until(events, "THIRD3") == ["SECOND", "THIRD3"]
 
