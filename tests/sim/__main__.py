@@ -30,6 +30,7 @@ from unittest.mock import patch
 from parkingd.protocol.identity import replica_id_check
 from tests.sim import strong_mode
 from tests.sim.corpus import CAUGHT_BY, GATE_SEEDS, ONCE_FAILED
+from tests.sim.engine.digest import Digest
 from tests.sim.engine.trace import Trace
 from tests.sim.faults import plants as faults
 from tests.sim.faults.kinds import KINDS
@@ -70,7 +71,7 @@ class Task(NamedTuple):
         """Run the simulation to its end."""
         with faults.PLANTS[self.plant]() if self.plant else nullcontext():
             if self.tier == STRONG:
-                return _play_strong(self.seed)
+                return _play_strong(self.seed, Digest() if full_digest else None)
             options = self.options
             # No run is long enough to collect the old ids of a site that is off every night.
             is_nightly = "power-cut" in options.kinds and self.seed % 2 and not self.plant
@@ -80,14 +81,14 @@ class Task(NamedTuple):
                 return run(options, trace, full_digest=full_digest)
 
 
-def _play_strong(seed: int) -> Result:
-    """Run the strong-mode simulator. It checks by assertions and has no digest or statistics."""
+def _play_strong(seed: int, digest: Digest | None) -> Result:
+    """Run the strong-mode simulator. It checks by assertions and has no statistics."""
     code, text = PASSED, "passed"
     try:
-        strong_mode.play(seed)
+        strong_mode.play(seed, digest)
     except Exception:  # noqa: BLE001 - whatever escapes is a failure of this seed
         code, text = CRASHED, traceback.format_exc()
-    return Result(seed, code, text, (), {}, 0, 0, 0, 0, ())
+    return Result(seed, code, text, (), digest.parts() if digest else {}, 0, 0, 0, 0, ())
 
 
 def main() -> int:

@@ -16,10 +16,12 @@ from pathlib import Path
 from typing import Final
 
 from tests import ROOT
-from tests.sim.__main__ import seeds_of
+from tests.sim.__main__ import STRONG, seeds_of
 from tests.sim.corpus import Seed
 from tests.sim.engine.digest import MESSAGES, PARTS
 from tests.sim.options import Tier
+
+TIERS: Final = (*map(str, Tier), STRONG)
 
 PLAY: Final = """
 import json, sys
@@ -57,9 +59,9 @@ def main() -> int:
     parser.add_argument("commit")
     parser.add_argument("--seeds", type=seeds_of, default=range(12), metavar="FIRST:END")
     parser.add_argument("--world", default="", metavar="NAME[,NAME]")
-    parser.add_argument("--tier", type=Tier, choices=Tier, help="default: all three")
+    parser.add_argument("--tier", choices=TIERS, help="default: all four")
     arguments = parser.parse_args()
-    tiers = [arguments.tier] if arguments.tier else Tier
+    tiers = [arguments.tier] if arguments.tier else TIERS
     seeds = [(tier, seed, arguments.world) for tier in tiers for seed in arguments.seeds]
     archive = subprocess.run(
         ["git", "-C", str(ROOT), "archive", arguments.commit, "parkingd", "tests"],
@@ -72,6 +74,8 @@ def main() -> int:
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
         if not any(Path(folder, "tests/sim").rglob("tiers.py")):
             parser.error(f"the simulator of {arguments.commit} has no tiers")
+        if STRONG in tiers and "digest" not in Path(folder, "tests/sim/strong_mode.py").read_text():
+            parser.error(f"the tier {STRONG} of {arguments.commit} has no digest: name a --tier")
         before, after = pool.map(lambda tree: digests(tree, seeds), (Path(folder), ROOT))
     return report(seeds, before, after)
 

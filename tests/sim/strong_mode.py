@@ -42,12 +42,13 @@ from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.lot.registers import STRONG
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.api.effects import Consult
+from parkingd.protocol.api.effects import Consult, Effects, Publish, Send
 from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.replica.replica import head_after
 from parkingd.protocol.wire.codec import unpack_event_untrusted
+from tests.sim.engine.digest import Digest
 from tests.support.scripted import Box, Stage
 
 NAMES = ("a", "b", "c")
@@ -126,8 +127,9 @@ class Company:
 class World(Stage):
     """Three nodes, their etcd, and the injected faults."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, digest: Digest | None = None) -> None:
         super().__init__()
+        self.digest = digest
         self.rng = random.Random(seed)
         self.heap: list[tuple[int, int, Callable[[], None]]] = []
         self.numbers = count()
@@ -417,6 +419,20 @@ class ClientBox(Box):
             wait_ms = rng.randrange(SLOW_COMMIT_MS) if is_slow else rng.expovariate(1 / COMMIT_MS)
             self.world.after(wait_ms, self._commit)
 
+    def execute(self, effects: Effects) -> None:
+        if (digest := self.world.digest) is not None:
+            time_ms = self.world.mono_ms
+            for batch in effects.persist:
+                digest.add_batch(batch)
+            for outgoing in effects.outgoing:
+                if isinstance(outgoing, Send | Publish):
+                    digest.add_frame(time_ms, None, self.encode(outgoing.message))
+            for reply in effects.replies:
+                digest.add_reply(time_ms, reply)
+            if effects.consult is not None:
+                digest.add_consult(time_ms, effects.consult)
+        super().execute(effects)
+
     def _commit(self) -> None:
         """Commit, or postpone the commit while the process is paused."""
         self._is_commit_planned = self.is_paused
@@ -430,9 +446,9 @@ class ClientBox(Box):
             self.world.consulted(self, self.consults.pop(0))
 
 
-def build_world(seed: int) -> World:
+def build_world(seed: int, digest: Digest | None = None) -> World:
     """Create the world of this seed, with no node running yet."""
-    world = World(seed)
+    world = World(seed, digest)
     for place, name in enumerate(NAMES, 1):
         settings = NodeSettings(
             name=name, cluster="scripted", admission=STRONG, spaces=SPACES, port=7744, pub_port=7745
@@ -460,9 +476,10 @@ def start_ms(seed: int) -> int:
     return world.mono_ms - began_ms
 
 
-def play(seed: int) -> World:
-    """Run one seed: a fault phase, a recovery phase, and the final checks."""
-    world = build_world(seed)
+def play(seed: int, digest: Digest | None = None) -> World:
+    """Run one seed: a fault phase, a recovery phase, and the final checks. The nodes' outputs are
+    added to ``digest``."""
+    world = build_world(seed, digest)
     for name, box in world.boxes.items():
         box.start(knows=[other for other in NAMES if other != name])
     world.after(1_000, world.client)
@@ -485,6 +502,8 @@ def play(seed: int) -> World:
             == (world.moments[-1][0])
         ), box.name
         assert not box.node._dispatcher.exit_queue.count, box.name
+        if digest is not None:
+            digest.add("state", box.node.state.checksum())
     assert world.asked[-1].outcome is not None, "no reply after the faults have ended"
     world.check_history()
     return world

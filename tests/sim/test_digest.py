@@ -5,11 +5,9 @@ import pytest
 from parkingd.protocol.api.effects import Persist, Reply
 from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.values.lines import Occurrence
+from tests.sim.__main__ import STRONG, Task
 from tests.sim.compare import report
 from tests.sim.engine.digest import PARTS, Digest
-from tests.sim.options import Tier
-from tests.sim.run import run
-from tests.sim.tiers import draw
 
 
 def differing(add, one, other):
@@ -48,8 +46,21 @@ def test_a_changed_output_changes_only_its_part(part, add, one, other):
     assert differing(add, one, other) == [part]
 
 
-def test_a_run_feeds_every_part():
-    empty, played = Digest().parts(), run(draw(Tier.SITE, 0), full_digest=True).digest
+@pytest.mark.parametrize("field", sorted(set(Persist._fields) - {"journal"}))
+def test_every_field_of_a_batch_is_hashed(field):
+    assert differing(Digest.add_batch, Persist(), Persist(**{field: (("a", b"a"),)})) == ["rows"]
+
+
+def test_the_order_of_meta_rows_counts_only_within_one_key():
+    a, b, newer_a = ("a", b"1"), ("b", b"1"), ("a", b"2")
+    assert differing(Digest.add_batch, Persist(meta=(a, b)), Persist(meta=(b, a))) == []
+    one, other = Persist(meta=(a, newer_a)), Persist(meta=(newer_a, a))
+    assert differing(Digest.add_batch, one, other) == ["rows"]
+
+
+@pytest.mark.parametrize("task", [Task("site", 0), Task(STRONG, 5)], ids=str)
+def test_a_run_feeds_every_part(task):
+    empty, played = Digest().parts(), task.play(full_digest=True).digest
     assert [part for part in PARTS if played[part] == empty[part]] == []
 
 

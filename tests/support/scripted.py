@@ -235,10 +235,12 @@ class Box:
     # --- effects -------------------------------------------------------------------------
 
     def take(self) -> None:
-        """Execute the node's effects in order."""
-        if not self.runs:
-            return
-        effects: Effects = self.node.take_effects()
+        """Take the node's effects and execute them."""
+        if self.runs:
+            self.execute(self.node.take_effects())
+
+    def execute(self, effects: Effects) -> None:
+        """Execute these effects in order."""
         for batch in effects.persist:
             self.batches.append(batch)
             self.disk.submit(batch)

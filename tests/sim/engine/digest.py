@@ -11,10 +11,11 @@ only that part, unless the owner of a gate sends it to another node in an `Enter
 from collections.abc import Iterable
 from enum import Enum
 from hashlib import blake2b
+from operator import itemgetter
 from typing import Final
 
 from parkingd.formats.documents.documents import to_wire
-from parkingd.protocol.api.effects import Persist, Reply
+from parkingd.protocol.api.effects import Consult, Persist, Reply
 from parkingd.protocol.values.lines import Occurrence
 
 MESSAGES: Final = "messages"
@@ -43,6 +44,10 @@ class Digest:
         """A frame for the machine with this index; None: for all subscribers."""
         self._hashes["frames"].update(b"%d %r %b" % (time_ms, target, frame))
 
+    def add_consult(self, time_ms: int, asked: Consult) -> None:
+        """A request to etcd, which counts as a frame."""
+        self.add("frames", (time_ms, self._plain(asked)))
+
     def add_reply(self, time_ms: int, reply: Reply) -> None:
         """A reply, as the control socket sends it."""
         if not self._is_full:
@@ -56,7 +61,9 @@ class Digest:
         if not self._is_full:
             return
         self._add_lines(batch.journal)
-        self.add("rows", self._plain(batch._replace(journal=())))
+        # Upserts of different keys commute. The stable sort keeps the order within one key.
+        meta = tuple(sorted(batch.meta, key=itemgetter(0)))
+        self.add("rows", self._plain(batch._replace(journal=(), meta=meta)))
 
     def parts(self) -> dict[str, str]:
         """The hash of each part, in hexadecimal digits."""
