@@ -64,39 +64,38 @@ class Forwarding:
         to the gate has not changed."""
         claim = self._shared.replica.state.metadata.claim(car.command.gate)
         fence = None if claim is None else fence_of(claim)
-        if car.forward_fence != fence:
-            car.tried.clear()
-        elif now.mono_ms < car.resend_ms:
+        attempts = car.attempts
+        if attempts.fence != fence:
+            attempts.tried.clear()
+        elif now.mono_ms < attempts.resend_ms:
             return
         owner, hops = self._route(car.command.gate, now)
         if claim is None or not hops:
             return
-        if all(hop.name in car.tried for hop in hops):
-            car.tried.clear()
-        hop = next(hop for hop in hops if hop.name not in car.tried)
-        car.tried.append(hop.name)
+        if all(hop.name in attempts.tried for hop in hops):
+            attempts.tried.clear()
+        hop = next(hop for hop in hops if hop.name not in attempts.tried)
+        attempts.tried.append(hop.name)
         self.cancel(car)
-        may_relay = bool(car.attempts) or hop.name != owner
+        may_relay = bool(attempts.count) or hop.name != owner
         via = (self._shared.settings.name,) if may_relay else ()
-        car.attempts += 1
-        car.forward_nonce = self._ask(hop, car, (claim.epoch, owner), via, now)
-        car.forward_fence = fence
-        car.resend_ms = now.mono_ms + self._shared.settings.forward_retry_ms
-        self._forwarded[car.forward_nonce] = car
+        nonce = self._ask(hop, car, (claim.epoch, owner), via, now)
+        attempts.note_sent(nonce, fence, now.mono_ms + self._shared.settings.forward_retry_ms)
+        self._forwarded[nonce] = car
         self._shared.counters["enters_passed_on"] += 1
 
     def is_answer_due(self, car: PendingEnter, now: Now) -> bool:
         """Whether the response to the latest attempt is about to arrive. The events of the gate's
         owner may arrive first, but only the response has the warnings."""
-        sent_ms = car.resend_ms - self._shared.settings.forward_retry_ms
+        sent_ms = car.attempts.resend_ms - self._shared.settings.forward_retry_ms
         is_recent = now.mono_ms < min(sent_ms + OWNER_POLL_MS, car.deadline_ms)
-        return is_recent and car.forward_nonce is not None
+        return is_recent and car.attempts.nonce is not None
 
     def cancel(self, car: PendingEnter) -> None:
         """Ignore the response to the latest attempt."""
-        if car.forward_nonce is not None:
-            self._forwarded.pop(car.forward_nonce, None)
-            car.forward_nonce = None
+        if car.attempts.nonce is not None:
+            self._forwarded.pop(car.attempts.nonce, None)
+            car.attempts.close()
 
     def on_answer(
         self, answer: EnterAnswer | OldEnterAnswer
@@ -128,10 +127,12 @@ class Forwarding:
         gate's owner responded, it is reachable and is asked again. If a relay responded, it is a
         dead end, and the next relay is tried."""
         owner = self._gates.owner_of(car.command.gate, now)
-        is_direct = bool(car.tried) and car.tried[-1] == owner
+        is_direct = bool(car.attempts.tried) and car.attempts.tried[-1] == owner
         if is_direct:
-            car.tried.pop()
-        car.resend_ms = car.next_ms = now.mono_ms + (RETRY_MS if is_direct else OWNER_POLL_MS)
+            car.attempts.tried.pop()
+        retry_ms = now.mono_ms + (RETRY_MS if is_direct else OWNER_POLL_MS)
+        car.attempts.resend_at(retry_ms)
+        car.retry_at(retry_ms)
 
     # --- takeover ------------------------------------------------------------------------
 
@@ -148,9 +149,9 @@ class Forwarding:
         if now_ms - last_ms > settings.forward_retry_ms:
             since_ms = now_ms  # No client has waited meanwhile.
         self._unanswered[car.command.gate] = since_ms, now_ms
-        if car.waiting_ms is None:
-            car.waiting_ms = now_ms
-        since_ms = max(min(since_ms, car.waiting_ms), self._shared.resumed_ms or 0)
+        asked_ms = car.command.asked_ms
+        waiting_ms = car.attempts.begin_wait(now_ms if asked_ms is None else asked_ms)
+        since_ms = max(min(since_ms, waiting_ms), self._shared.resumed_ms or 0)
         due_ms = since_ms + settings.takeover_ms
         if self._has_barrier(car.command.gate):
             owner_name, _ = self._route(car.command.gate, now)
@@ -160,9 +161,8 @@ class Forwarding:
         if now_ms >= due_ms and self._gates.take_over(car.command.gate, car.command.seen, now):
             self.on_decided(car.command.gate)
             return True
-        car.next_ms = min(
-            ms for ms in (now_ms + OWNER_POLL_MS, car.resend_ms, due_ms) if ms > now_ms
-        )
+        times = now_ms + OWNER_POLL_MS, car.attempts.resend_ms, due_ms
+        car.retry_at(min(ms for ms in times if ms > now_ms))
         return False
 
     def on_decided(self, gate: int) -> None:

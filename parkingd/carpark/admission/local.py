@@ -150,7 +150,9 @@ class LocalAdmission:
             self._accept_ack(member)
             ack = self._awaited(car, member)
             if ack is not None and ack.seq > self._shared.replica.durable_seq:
-                ack.due_ms = max(ack.due_ms, now.mono_ms + RESPONSE_MS_MIN)
+                # The member cannot acknowledge an admission that is not yet on the local disk.
+                ack = ack._replace(due_ms=max(ack.due_ms, now.mono_ms + RESPONSE_MS_MIN))
+                car.awaited[member.name] = ack
             if ack is None or now.mono_ms < ack.due_ms:
                 in_time.append(member)
             else:

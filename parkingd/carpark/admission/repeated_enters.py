@@ -30,7 +30,7 @@ from parkingd.carpark.readings.waiting_cars import (
     may_be_one_car,
 )
 from parkingd.core.lot.registers import OPEN
-from parkingd.core.plates.normalization import NO_READING, is_unreadable, unreadable_key
+from parkingd.core.plates.normalization import NO_READING, is_unreadable
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcome import Failure
@@ -59,8 +59,8 @@ class RepeatedEnters:
     def identify(self, car: PendingEnter, now: Now) -> Failure | bool:
         """Find out whether this car is new, or the one that waits at the barrier.
 
-        Sets ``car.placed``, ``car.waiting``, and the entry in the list of known plates that applies
-        to the car. Returns:
+        Sets ``car.placed``, ``car.own_stay``, and the entry in the list of known plates that
+        applies to the car. Returns:
 
         - True if the car can be admitted or denied now;
         - False if the message withdraws an earlier entry or exit, and the etcd quorum must confirm
@@ -68,7 +68,6 @@ class RepeatedEnters:
         - a failure if the message is invalid.
         """
         shared = self._shared
-        car.waiting = None
         if car.command.passage is not None:
             plate = None if is_unreadable(car.key) else car.key
             now_ms = shared.event_time_ms(now)
@@ -81,7 +80,10 @@ class RepeatedEnters:
             if placed.step is Step.WITHDRAW:
                 self._waiting_cars.withdraw_leg(placed, now)
                 return shared.replica.drafts is None and self.identify(car, now)
-            self._follow(car, placed, now_ms)
+            is_old = placed.leg is not None and now_ms - physical_ms(placed.leg.time) >= PASSAGE_MS
+            if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
+                placed = Placed(placed.message, Step.RECORD, placed.next_id)
+            car.join_passage(placed)
         judged = car.key
         if car.placed is None or car.placed.step is Step.RECORD:
             is_reading = car.plate != NO_READING
@@ -92,26 +94,13 @@ class RepeatedEnters:
                     car.key, car.command.gate, now, car.command.earlier, waits=is_reading
                 )
                 if stay is not None:
-                    car.waiting = stay
+                    car.join_stay(stay)
                     if not self._waiting_cars.is_better(car.key, stay, now):
                         judged = stay.plate
-        if judged != car.key or car.placed is not None or car.waiting is not None:
+        if judged != car.key or car.placed is not None or car.own_stay is not None:
             now_ms = shared.clock.cluster_time_ms(now)
-            car.listed, car.lapse = look_up(shared.replica.state, judged, now_ms, car.waiting)
+            car.note_list_entry(*look_up(shared.replica.state, judged, now_ms, car.own_stay))
         return True
-
-    def _follow(self, car: PendingEnter, placed: Placed, now_ms: int) -> None:
-        leg = placed.leg
-        is_old = leg is not None and now_ms - physical_ms(leg.time) >= PASSAGE_MS
-        if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
-            placed = Placed(placed.message, Step.RECORD, placed.next_id)
-            leg = None
-        car.placed = placed
-        car.waiting = None if leg is None else leg.stay
-        if leg is not None and (placed.step is Step.KEEP or is_unreadable(car.key)):
-            car.key = leg.plate
-        elif is_unreadable(car.key):
-            car.key = unreadable_key(placed.next_id)
 
     def _just_denied(self, car: PendingEnter, now: Now) -> str | None:
         """The blocked plate that was just denied at this gate, if this request is probably a worse
@@ -134,7 +123,7 @@ class RepeatedEnters:
 
     def refusal(self, car: PendingEnter, now: Now) -> Refusal | None:
         """Why a car that is not new is denied, apart from the rules for its plate."""
-        state, stay = self._shared.replica.state, car.waiting
+        state, stay = self._shared.replica.state, car.own_stay
         if stay is None:
             hint = "this car has since backed out or left; a new arrival needs a new passage id"
             is_ended = car.placed is not None and car.placed.step is Step.KEEP
@@ -150,7 +139,7 @@ class RepeatedEnters:
 
     def record_again(self, car: PendingEnter, now: Now, *, is_denied: bool) -> tuple[str, ...]:
         """Record a further reading of the waiting car. Returns the warnings."""
-        stay, placed = car.waiting, car.placed
+        stay, placed = car.own_stay, car.placed
         assert stay is not None
         if placed is None or placed.step is Step.RECORD:
             if is_denied:
@@ -210,6 +199,6 @@ class RepeatedEnters:
             shown = last.plate if last and is_repeated else car.key
             denied = _Denied(car.key, reason, passage, now.mono_ms, shown)
             shared.replies.when_decided(partial(self._denied.__setitem__, car.command.gate, denied))
-            if car.waiting is None:
+            if car.own_stay is None:
                 self._waiting_cars.note_car(car.key, car.command.gate, now)
         return not is_repeated

@@ -45,14 +45,14 @@ def refusal_of(state: LotState, car: PendingEnter, now_ms: int, time: SiteTime) 
         return Refusal(Denial.GATE_CLOSED)
     if car.listed is not None and car.is_blocked and mode != OPEN:
         return Refusal(Denial.PLATE_DENIED, car.listed.reason)
-    if car.waiting is None and is_passback(state, car, now_ms):
+    if car.own_stay is None and is_passback(state, car, now_ms):
         return Refusal(Denial.ALREADY_INSIDE, already_inside_hint(state, car.key, car.command.gate))
     if car.listed is None and mode != OPEN and modes.admits_only_known(car.command.gate, time):
         refusal = car.lapse or _unlisted(state, car.key)
         # Without the true time, nobody can tell whether a holder comes within the ticket's hours.
         may_be_on_time = not time.is_trusted and refusal.reason is Denial.UNKNOWN_PLATE
         if may_be_on_time and (rights := state.rights_of(car.key, time.ms)).has_ticket:
-            return quota_refusal(state, car.key, rights, now_ms, car.waiting)
+            return quota_refusal(state, car.key, rights, now_ms, car.own_stay)
         return refusal
     return None
 
