@@ -109,16 +109,15 @@ class Incidents:
         for key, report in self.active.items():
             is_alone = not self._shared.peers_in_lot()
             incident = self._known.setdefault(key, Incident(now_ms, now_ms, now_ms, is_alone))
-            age_ms = 0
+            age_ms, delay_ms = 0, incident.delay_ms
             if key in own:  # All nodes derive the warnings about devices.
                 _, warning = own[key]
-                age_ms = warning.age_ms
-                incident.delay_ms = _delay_ms(warning)
+                age_ms, delay_ms = warning.age_ms, _delay_ms(warning)
             if report.code in REPEATED_FAILURES:
-                incident.delay_ms = 0  # The drivers have already waited.
+                delay_ms = 0  # The drivers have already waited.
             elif is_starting and not is_critical(report):
-                incident.delay_ms = RESTART_MS
-            incident.note_active(age_ms, now_ms, is_alone=is_alone)
+                delay_ms = RESTART_MS
+            incident.note_active(age_ms, delay_ms, now_ms, is_alone=is_alone)
 
     def _own_reports(
         self, warnings: Sequence[NodeWarning]
@@ -221,7 +220,7 @@ class Incidents:
                 or not codes.isdisjoint(_REPLACED_BY.get(entry.code, ()))
             )
             if is_hidden or own not in settled or not witnesses.issubset(able):
-                incident.seen_ms = now_ms
+                incident.note_unverified(now_ms)
             if not incident.has_ended(now_ms):
                 continue
             if entry.code in KINDS and known_tags >= set(entry.witnesses):

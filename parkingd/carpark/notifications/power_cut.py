@@ -15,6 +15,7 @@ from typing import Final
 
 from parkingd.carpark.notifications.channel import Channel
 from parkingd.carpark.notifications.timing import LASTED_MS, RESTART_MS
+from parkingd.core.lot.devices import Recipient
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.context.node_context import NodeContext
@@ -59,6 +60,10 @@ class PowerCut:
             if is_over:
                 self.recipients.discard(channel.recipient)
         return any(map(self.is_unreported, channels))
+
+    def on_reported(self, recipient: Recipient) -> None:
+        """Record that this recipient has been told of the power cut, or has refused the message."""
+        self.recipients.discard(recipient)
 
     def is_unreported(self, channel: Channel) -> bool:
         """Whether this recipient has yet to be told of a power cut. If only one process has ended

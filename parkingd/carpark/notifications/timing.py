@@ -55,12 +55,18 @@ class Incident:
         """Whether the warning has been absent for long enough."""
         return now_ms - self.seen_ms >= (FLAPPING_MS if self.is_flapping else QUIET_MS)
 
-    def note_active(self, age_ms: int, now_ms: int, *, is_alone: bool) -> None:
-        """Note that the warning is active, and that its fault is at least ``age_ms`` old.
+    def note_unverified(self, now_ms: int) -> None:
+        """Note that the warning is absent, but that nobody can verify its end."""
+        self.seen_ms = now_ms
+
+    def note_active(self, age_ms: int, delay_ms: int, now_ms: int, *, is_alone: bool) -> None:
+        """Note that the warning is active, and that its fault is at least ``age_ms`` old. The
+        warning is due when the fault has lasted for ``delay_ms``.
 
         To a node that is cut off, every device seems dead. So if an episode began while this node
         was alone, its wait restarts when a member is back.
         """
+        self.delay_ms = delay_ms
         if now_ms - self.seen_ms >= QUIET_MS:
             self._begin_episode(now_ms, is_alone=is_alone)
         if self.began_alone and not is_alone:

@@ -342,6 +342,11 @@ class Notified(NamedTuple):
     is_partial: bool = False
     """The URL has several addresses, and the error concerns only some of them."""
 
+    @property
+    def is_delivered(self) -> bool:
+        """Whether the message has reached at least one of the recipient's addresses."""
+        return self.is_partial or not self.error
+
 
 ClusterFact = (
     Persisted

@@ -70,6 +70,21 @@ class GroupTotals:
             if rest_ms and not is_known:
                 self._edges[quarter].append(2 * at_ms + (more > 0))
 
+    def add_passages(self, quarter: int, cars: int) -> None:
+        """Add entries or exits; a negative number withdraws some."""
+        self.quarters[quarter].passages += cars
+
+    def add_entries(self, at_ms: int, entries: int, no_exit: int) -> None:
+        """Add entries at this time, and change the number of those that lack an exit."""
+        it = self.quarters[at_ms // QUARTER_MS]
+        it.entries += entries
+        it.no_exit += no_exit
+
+    def add_inside(self, parked_ms: int) -> None:
+        """Add a car that is still inside, and has parked for this long."""
+        self.inside += 1
+        self.inside_ms += parked_ms
+
     def add_arrival(self, at_ms: int) -> None:
         """Add a car that counts for the peak only as it enters."""
         self._edges[at_ms // QUARTER_MS].extend((2 * at_ms + 1, 2 * at_ms + 2))

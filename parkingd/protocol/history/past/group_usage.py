@@ -120,7 +120,7 @@ class GroupReplay:
     def _add_passage(self, at_ms: int, group: str, cars: int) -> None:
         quarter = at_ms // QUARTER_MS
         if self._since_ms // QUARTER_MS <= quarter and quarter * QUARTER_MS < self._until_ms:
-            self._totals.of(group).quarters[quarter].passages += cars
+            self._totals.of(group).add_passages(quarter, cars)
 
     def _add_exit(self, line: Line, group: str, *, is_new: bool) -> None:
         if earlier := self._last_left.pop(line.gate, None):
@@ -231,12 +231,9 @@ class GroupReplay:
         totals = self._totals.of(stay.group)
         was_without_exit = begins_here and is_entry_stored and is_new
         if has_entered or was_without_exit:
-            first = totals.quarters[began_ms // QUARTER_MS]
-            first.entries += has_entered
-            first.no_exit += (ended_ms is None) - was_without_exit
+            totals.add_entries(began_ms, has_entered, (ended_ms is None) - was_without_exit)
         if stay.is_inside:
-            totals.inside += 1
-            totals.inside_ms += until_ms - from_ms
+            totals.add_inside(until_ms - from_ms)
         if from_ms < until_ms:
             totals.add_stay(from_ms, until_ms, is_in_peak=was_without_exit)
         else:
