@@ -489,7 +489,10 @@ def play(seed: int, digest: Digest | None = None) -> World:
     world.run(world.faults_ms)
     world.end_faults()
     world.run(RECOVERY_MS // 2)
-    if any(box.node._dispatcher.exit_queue.count for box in world.boxes.values()):
+    if any(
+        box.node._parking.request_handling.dispatcher.exit_queue.count
+        for box in world.boxes.values()
+    ):
         world.run(CLOCK_WAIT_MS)  # If no two clocks agree, exits are delayed this long.
     world.client()
     world.run(RECOVERY_MS // 2)
@@ -501,7 +504,7 @@ def play(seed: int, digest: Digest | None = None) -> World:
             frozenset(filter(box.node.state.stays.visible, box.node.state.stays.entry_plates()))
             == (world.moments[-1][0])
         ), box.name
-        assert not box.node._dispatcher.exit_queue.count, box.name
+        assert not box.node._parking.request_handling.dispatcher.exit_queue.count, box.name
         if digest is not None:
             digest.add("state", box.node.state.checksum())
     assert world.asked[-1].outcome is not None, "no reply after the faults have ended"

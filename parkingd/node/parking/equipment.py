@@ -12,7 +12,6 @@ from parkingd.carpark.health.openings import Openings
 from parkingd.carpark.lanes.broadcasts import BroadcastTurns
 from parkingd.carpark.lanes.lanes import Lanes
 from parkingd.carpark.lanes.peer_copies import PeerCopies
-from parkingd.core.time.ids import Now
 from parkingd.node.cluster.cluster import Cluster
 
 
@@ -28,16 +27,10 @@ class Equipment:
         self.contacts = DeviceContacts(shared, exchange)
         self.openings = Openings(shared, self.faults)
         quality = self.contacts.quality
-        turns = BroadcastTurns(shared, cluster.gates, readiness.may_claim)
-        copies = PeerCopies(shared, cluster.replication)
+        turns = BroadcastTurns(shared, cluster.parts.gates, readiness.may_claim)
+        copies = PeerCopies(shared, cluster.parts.replication)
         self.lanes = Lanes(
             shared, self.endpoints, quality, self.openings, readiness.is_ready, turns, copies
         )
         cameras = CameraWarnings(shared, exchange, self.machines, self.faults)
         self.overview = DeviceOverview(shared, exchange, self.endpoints, cameras, quality)
-
-    def housekeep(self, now: Now) -> None:
-        """Check the devices, and then tell the members. Call this once a second."""
-        self.contacts.tick(now)
-        self.lanes.housekeep(now)
-        self.exchange.tick(now)

@@ -33,12 +33,16 @@ class Monitoring:
         majority: Callable[[], Majority | None],
         now: Now,
     ) -> None:
-        shared, readiness, expected = cluster.shared, cluster.readiness, cluster.expected_members
+        shared, readiness, expected = (
+            cluster.shared,
+            cluster.readiness,
+            cluster.parts.expected_members,
+        )
         machines, faults, overview = equipment.machines, equipment.faults, equipment.overview
         self.mode_monitor = ModeMonitor(shared, readiness.is_synced)
-        rows = GateRows(shared, cluster.claims, cluster.gates)
+        rows = GateRows(shared, cluster.parts.claims, cluster.parts.gates)
         members = MemberWarnings(
-            shared, expected, cluster.failure_detector, machines, equipment.endpoints, faults
+            shared, expected, cluster.parts.failure_detector, machines, equipment.endpoints, faults
         )
         health = SiteHealth(shared, expected, overview, machines, equipment.openings, faults)
         self.status = StatusQueries(
@@ -61,7 +65,7 @@ class Monitoring:
             shared,
             equipment.endpoints,
             readiness.is_ready,
-            lambda gate: cluster.gates.served_under(gate) is not None,
+            lambda gate: cluster.parts.gates.served_under(gate) is not None,
             self.status.lot,
         )
         self.warning_monitor = WarningMonitor(
@@ -73,3 +77,7 @@ class Monitoring:
         self.waits = Waits(
             shared, rows, readiness.is_synced, readiness.is_ready, journal_sync.pull.state
         )
+
+    def notify(self, now: Now) -> None:
+        """Find the warnings that have begun or ended, and notify their recipients."""
+        self.notifier.tick(self.warning_monitor.poll(now), now)

@@ -24,55 +24,45 @@ class RecordKeeping:
     """Turns readings into events, and reconciles them with the events of other nodes."""
 
     def __init__(self, cluster: Cluster, may_miss_cars: Callable[[], bool]) -> None:
-        shared, readiness, consensus = cluster.shared, cluster.readiness, cluster.consensus
+        shared, readiness, consensus = cluster.shared, cluster.readiness, cluster.parts.consensus
         may_mint, may_lack_events = readiness.may_mint_unprompted, readiness.may_lack_events
         self.rereads = Rereads(shared, readiness.may_mint, may_lack_events, may_miss_cars)
         self.waiting_cars = WaitingCars(shared, self.rereads)
-        self._late_readings = LateReadings(shared, may_mint, may_lack_events)
-        self.recording = Recording(shared, self.rereads, self.waiting_cars, self._late_readings)
+        self.late_readings = LateReadings(shared, may_mint, may_lack_events)
+        self.recording = Recording(shared, self.rereads, self.waiting_cars, self.late_readings)
         self.passages = PassageRecording(shared, self.recording, self.waiting_cars)
         self.derived_events = DerivedEvents(shared, consensus, may_mint, may_lack_events)
         self.late_stand_ins = LateStandIns(shared, consensus, may_mint)
-        self._restamping = Restamping(shared, may_mint)
-        self._disputed_passages = DisputedPassages(shared, may_mint)
-        self._disputed_rereads = DisputedRereads(shared, may_mint)
-        self._twin_entries = TwinEntries(shared, may_mint)
-        self._spelling_erasure = SpellingErasure(shared, may_mint)
+        self.restamping = Restamping(shared, may_mint)
+        self.disputed_passages = DisputedPassages(shared, may_mint)
+        self.disputed_rereads = DisputedRereads(shared, may_mint)
+        self.twin_entries = TwinEntries(shared, may_mint)
+        self.spelling_erasure = SpellingErasure(shared, may_mint)
 
     def on_events(self, events: Events, on_readmission: Callable[[], None], now: Now) -> None:
         """Note the events of other nodes that may conflict with the record. ``on_readmission`` is
         called for each admitted car that was still listed as inside."""
         has_just_read = self.rereads.has_just_read(now)
         self.rereads.last_cars.note_remote(events, now)
-        self._disputed_passages.on_events(events)
+        self.disputed_passages.on_events(events)
         self.late_stand_ins.on_events(events, now)
         if isinstance(events, PlainEntries) and not has_just_read:
             return
         removed: str | None = None
         for event in events:
             body = event.body
-            self._disputed_rereads.on_event(event)
+            self.disputed_rereads.on_event(event)
             if isinstance(body, Enter):
                 if body.plate == removed and body.flags & FLAG_ADMITTED:
                     on_readmission()
                 if has_just_read:
                     self.rereads.on_entered(event, now)
             elif isinstance(body, Removal | Correction):
-                self._disputed_passages.on_event(body)
+                self.disputed_passages.on_event(body)
             removed = body.plate if isinstance(body, Removal) and body.covers else None
 
     def check_all(self) -> None:
         """Search the whole record for conflicts, because it has changed without events."""
-        self._disputed_rereads.check_all()
-        self._disputed_passages.check_all()
+        self.disputed_rereads.check_all()
+        self.disputed_passages.check_all()
         self.late_stand_ins.check_all()
-
-    def repair(self, now: Now) -> None:
-        """Correct wrong times, resolve conflicts, and erase spellings. Call this once a second."""
-        self._restamping.tick(now)
-        self._late_readings.tick(now)
-        self._disputed_rereads.tick(now)
-        self._disputed_passages.tick(now)
-        self.late_stand_ins.tick(now)
-        self._twin_entries.tick(now)
-        self._spelling_erasure.tick(now)

@@ -52,18 +52,18 @@ class ReportChecker:
     def _check_node(self, machine: Machine) -> None:
         node, now = machine.node, machine.clock.now(self._cluster.time_ms)
         gate_rows = node._parking.monitoring.status._gates
-        rows, states = gate_rows.rows(now), node._cluster.expected_members.states(now)
+        rows, states = gate_rows.rows(now), node._cluster.parts.expected_members.states(now)
         unowned = {row.gate for row in rows if row.state == UNOWNED}
         for other in self._connected(machine):
             self.indirect += not self._are_linked(machine, other)
             if states.get(other.name) in GONE:
                 self._note(machine, f"lists the connected node {other.name} as gone")
-            for gate in unowned.intersection(other.node._cluster.gates.served()):
+            for gate in unowned.intersection(other.node._cluster.parts.gates.served()):
                 self._note(machine, f"shows gate {gate} as unowned, which {other.name} serves")
         is_warning = any(
             it.kind is WarningKind.GATES_UNOWNED for it in gate_rows.warnings(rows, now)
         )
-        if is_warning and node._cluster.gates.can_serve(now):
+        if is_warning and node._cluster.parts.gates.can_serve(now):
             text = f"{machine.name} decides cars, but warns that gates {unowned} admit none"
             raise Violation("P5", text, machine.name)
         witnesses = {it.name for it in node._shared.members.alive()}

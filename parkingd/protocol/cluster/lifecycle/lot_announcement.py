@@ -15,7 +15,7 @@ class LotAnnouncement:
         self._gates = gates
         self._announced = self._shown()
 
-    def is_current(self) -> bool:
+    def _is_current(self) -> bool:
         """Whether the last announcement is still true."""
         lot, is_founding_announced = self._announced
         replica = self._shared.replica
@@ -24,8 +24,10 @@ class LotAnnouncement:
             return replica.state.metadata.founding() is not None
         return self._announced == self._shown()
 
-    def send(self, now: Now) -> None:
+    def send_if_changed(self, now: Now) -> None:
         """Send a hello to the live members, which may have connected before this node had a lot."""
+        if self._is_current():
+            return
         self._announced = self._shown()
         self._gates.check_soon()
         for member in self._shared.members.alive():

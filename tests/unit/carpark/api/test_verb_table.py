@@ -57,7 +57,7 @@ def test_without_a_quorum_a_verb_is_refused_exactly_if_it_needs_one(name: str) -
     silence(stage, a, ms=1_500)
     answer = a.answer(handle)
     if isinstance(EXAMPLES[name], RecordExit):  # An exit is queued until there is a quorum.
-        assert a.node._dispatcher.exit_queue.count == 1
+        assert a.node._parking.request_handling.dispatcher.exit_queue.count == 1
         return
     is_refused = (isinstance(answer, Failure) and answer.code == ErrorCode.NO_MAJORITY) or (
         isinstance(answer, Decision) and answer.reason == "no_majority"

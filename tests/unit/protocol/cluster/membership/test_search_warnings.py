@@ -275,7 +275,7 @@ def test_the_stall_of_a_snapshot_adds_up_over_broken_connections(has_chunk_arriv
             stage.deliver(stage.waiting(SnapshotChunk)[0])
         stage.pass_ms(2_500)
         stage.packets.clear()
-        a.node._cluster.snapshots.server.serving.clear()
+        a.node._cluster.parts.snapshots.server.serving.clear()
         stage.pass_ms(500)
     assert b.node.counters["snapshots_dropped"] >= 2
     assert warns(b, WarningKind.SNAPSHOT_STALLED) is not has_chunk_arrived
