@@ -110,8 +110,7 @@ class LocalAdmission:
         event counts as having acknowledged all earlier admissions."""
         self._unacked = deque([1] * len(self._unacked))
         for member in self._shared.members.all():
-            member.holds_own_seq = 0
-            member.reported_held = member.reported_held._replace(held_seq=0)
+            member.forget_acknowledgements()
 
     def _other_owners(self) -> list[Member]:
         peers = self._shared.peers_in_lot()
@@ -185,7 +184,7 @@ class LocalAdmission:
                 acked_seq, self._shared.durable_at(member).get(self._shared.replica_id, 0)
             )
         if self._shared.replica.state.context.upto(member.replica) >= head:
-            member.holds_own_seq = max(member.holds_own_seq, acked_seq)
+            member.acknowledge(acked_seq)
 
     def tick(self, now: Now) -> None:
         """While a request waits for room, query the gate owners that have not acknowledged the

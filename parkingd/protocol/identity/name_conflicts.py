@@ -45,10 +45,6 @@ TENTATIVE_MS: Final = 1_200
 retries. If doubled, a node that restarts at another address and is then cut off serves its gates
 later than P5 promises."""
 
-RIVAL_LINKS_MAX: Final = 16
-"""How many links of refused clones are remembered for a member. Each clone has two links, and a new
-one after each reconnection."""
-
 
 class Defeat(NamedTuple):
     """The refusal that makes this node exit."""
@@ -104,9 +100,8 @@ class NameConflicts:
         key = sender.name, sender.incarnation
         first_ms, _ = self._rivals_ms.get(key, (now.mono_ms, 0))
         self._rivals_ms[key] = first_ms, now.mono_ms
-        link = sender.link
-        if sender.incarnation == holder.incarnation and link and link not in holder.rival_links:
-            holder.rival_links = (link, *holder.rival_links)[:RIVAL_LINKS_MAX]
+        if sender.incarnation == holder.incarnation and sender.link:
+            holder.add_rival_link(sender.link)
         is_heard = holder.beat_ms > first_ms + IN_FLIGHT_MS
         if is_heard or sender.replica != holder.replica:  # Otherwise the node may have moved.
             self._see(sender, now)

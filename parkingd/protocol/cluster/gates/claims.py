@@ -253,7 +253,7 @@ class Claims:
     def _notice_count(self) -> None:
         """Handle a new number of gates. No heartbeat names a removed gate, but its claim is valid
         again when the gate returns."""
-        if (count := self.count) != self._known_count:
+        if (count := self._shared.replica.state.metadata.gates) != self._known_count:
             self._known_count = count
             self._changes += 1
             self._unnamed = {gate: it for gate, it in self._unnamed.items() if gate <= count}
@@ -322,7 +322,7 @@ class Claims:
         did_run = ran_ms >= (now.mono_ms - member.lost_ms) * RAN_FRACTION
         if not did_run and now.mono_ms - member.alive_since_ms < BACKLOG_MS:
             return  # These may be old heartbeats; newer ones with greater numbers may follow.
-        member.lost_beat = None
+        member.on_silence_explained()
         for gate, (name, incarnation, by, taken_ms) in list(self._taken_over.items()):
             if name != member.name:
                 continue

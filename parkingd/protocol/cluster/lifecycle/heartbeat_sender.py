@@ -12,6 +12,7 @@ from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.protocol.cluster.gates.claims import Claims
 from parkingd.protocol.cluster.gates.ownership import GateOwnership
 from parkingd.protocol.cluster.lifecycle.graceful_shutdown import GracefulShutdown
+from parkingd.protocol.cluster.membership.expected_members import ExpectedMembers
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import Heartbeat
@@ -43,6 +44,7 @@ class HeartbeatSender:
         self,
         shared: NodeContext,
         failure_detector: FailureDetector,
+        expected_members: ExpectedMembers,
         claims: Claims,
         gates: GateOwnership,
         leaving: GracefulShutdown,
@@ -50,6 +52,7 @@ class HeartbeatSender:
     ) -> None:
         self._shared = shared
         self._failure_detector = failure_detector
+        self._expected_members = expected_members
         self._claims = claims
         self._gates = gates
         self._leaving = leaving
@@ -92,7 +95,7 @@ class HeartbeatSender:
             failure_detector.sightings.to_report(now),
             self._is_commit_overdue(now),
             round((shared.clock.cluster_time_ms(now) - now.wall_ms) / 1000),
-            failure_detector.unreached,
+            self._expected_members.asked_about,
         )
         if thinning.every == 1 or self._must_publish(beat, now):
             self._published = beat
@@ -101,7 +104,8 @@ class HeartbeatSender:
         else:
             for member in thinning.watchers:
                 shared.outbox.send(member.link, beat)
-        failure_detector.beat_wanted = False
+        if failure_detector.beat_wanted:
+            failure_detector.on_beat_sent()
 
     def _is_commit_overdue(self, now: Now) -> bool:
         """Whether an own event has waited `COMMIT_OVERDUE_MS` for the disk."""

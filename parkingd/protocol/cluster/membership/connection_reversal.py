@@ -23,7 +23,7 @@ from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.members import LEFT, Member
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Route, Unreachable
+from parkingd.protocol.wire.messages import Address, Unreachable
 
 CHECK_MS: Final = 100
 SUBSCRIBE_MS: Final = 500
@@ -51,23 +51,12 @@ class ConnectionReversal:
         """Member name -> its last report that it cannot reach this node, and when that came."""
         self._warnings: list[NodeWarning] = []
 
-    def heard(self, member: Member, link: Address | Route) -> None:
-        """Record that a message of this member came on this link."""
-        reach = member.reach
-        if isinstance(link, Route):
-            reach.route = link
-            if reach.is_dial_failing:
-                reach.return_route, reach.has_answered, member.refused_ms = link, False, None
-                self._shared.make_nonces_unique()
-        elif link == member.address:
-            reach.has_answered, reach.is_dial_failing, reach.return_route = True, False, None
-
     def failed(self, address: Address) -> None:
         """Record that a connection to this address has failed. Members behind one NAT router may
         share it."""
         for member in self._shared.members.all():
             if member.address == address:
-                member.reach.is_dial_failing = True
+                member.reach.on_dial_failed()
 
     def is_refusal_evidence(self, address: Address) -> bool:
         """Whether a refused connection suggests that the member at this address has stopped. It
@@ -105,16 +94,17 @@ class ConnectionReversal:
         reach, now_ms = member.reach, now.mono_ms
         is_pub_failing = self._is_subscription_silent(member, now_ms)
         if not (is_pub_failing or reach.is_dial_failing) or member.state is LEFT:
-            reach.fault_ms = None
+            if reach.fault_ms is not None:
+                reach.end_fault()
             return None
         if reach.fault_ms is None or now_ms - member.last_heard_ms >= LEASE_MS:
-            # The other port is in doubt too, until the member answers there.
-            reach.fault_ms, reach.is_dial_failing, reach.redial_ms = now_ms, True, 0
+            reach.begin_fault(now_ms)
+        assert reach.fault_ms is not None
         is_new = reach.published_ms is None and now_ms - member.last_heard_ms < LEASE_MS
         if member.last_heard_ms <= reach.fault_ms and not is_new:
             return None  # The member may have stopped.
         if reach.is_dial_failing and now_ms >= reach.redial_ms:
-            reach.redial_ms = now_ms + REDIAL_MS
+            reach.plan_redial(now_ms + REDIAL_MS)
             self._send_hello(member.address, now)
         ports = []
         if reach.is_dial_failing:
@@ -123,7 +113,7 @@ class ConnectionReversal:
             ports.append(member.pub_port)
         report = Unreachable(member.address.host, tuple(ports), now_ms - reach.fault_ms >= WARN_MS)
         if now_ms >= reach.renew_ms:
-            reach.renew_ms = now_ms + RENEW_MS
+            reach.plan_renewal(now_ms + RENEW_MS)
             route = reach.route if reach.is_dial_failing else None
             self._shared.outbox.send(
                 route or member.address, self._with_others(report, member, now)

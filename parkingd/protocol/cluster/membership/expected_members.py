@@ -54,6 +54,8 @@ class ExpectedMembers:
         self._shared = shared
         self._detector = detector
         self._book = book
+        self.asked_about: tuple[str, ...] = ()
+        """The value of `Heartbeat.unreached`."""
         self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)
 
     def tick(self, now: Now) -> None:
@@ -62,7 +64,7 @@ class ExpectedMembers:
         due_ms = now.mono_ms - self._shared.settings.dead_after_ms
         names = {it.name for it in self.unreached(now) if it.since_ms <= due_ms}
         names |= self._since_ms.keys() & {it.name for it in self.reached() if it.state is LEFT}
-        self._detector.unreached = tuple(sorted(names)[:SUSPICIONS_MAX])
+        self.asked_about = tuple(sorted(names)[:SUSPICIONS_MAX])
 
     def reached(self) -> list[Member]:
         """The membership table without the forgotten members. An ephemeral node forgets itself

@@ -64,13 +64,13 @@ class FailureDetector:
         self.thinning = HeartbeatThinning(shared)
         self.sightings = Sightings(shared)
         self.indirect_nodes = IndirectNodes(shared, self.sightings, self._is_indirect_node_dead)
-        self.unreached: tuple[str, ...] = ()
-        """The value of `Heartbeat.unreached`. `ExpectedMembers` sets it."""
         self.calls = 0
         """The greatest roll call number that this node has issued or received."""
         self._roll_call_ms = 0
         """When the latest roll call began at this node."""
         self._deaths: dict[str, list[int]] = {}
+        self._probed_ms: dict[str, int] = {}
+        """When each member was last probed."""
         self._claimants: set[str] = set()
         """The dead members of which a claim has arrived since the last check."""
         self._quiet_until_ms = now.mono_ms
@@ -79,6 +79,14 @@ class FailureDetector:
         self.refutation = 0
         self.beat_wanted = False
         """A heartbeat should be sent at once."""
+
+    def request_beat(self) -> None:
+        """Have a heartbeat sent at once, because the members need its news."""
+        self.beat_wanted = True
+
+    def on_beat_sent(self) -> None:
+        """Record that the requested heartbeat has been sent."""
+        self.beat_wanted = False
 
     # --- local pauses --------------------------------------------------------------------
 
@@ -91,27 +99,19 @@ class FailureDetector:
         for member in self._shared.members.all():
             member.clock.restart_wait()
             if member.state in (ALIVE, SUSPECT):
-                member.last_heard_ms = max(member.last_heard_ms, credit_ms)
-                member.called_ms = 0
-                member.suspicions.clear()
-                member.accused_ms.clear()
+                member.excuse_silence(credit_ms)
         self._unknown_nodes.on_pause(now)
         self._shared.counters["pauses"] += 1
 
     # --- incoming messages ---------------------------------------------------------------
 
     def heartbeat(self, member: Member, beat: Heartbeat, now: Now) -> bool:
-        """Process the suspicions and the roll call in a new heartbeat. Returns True if this node
-        has to act on them."""
-        shared = self._shared
-        if beat.refutation > member.refutation:
-            member.refutation = beat.refutation
-        passed_ms = now.mono_ms - member.beat_ms
-        member.beat_ms = now.mono_ms
-        fresh_ms = shared.settings.suspicion_fresh_ms + member.pause_ms
-        is_watched = beat.every == 1 or shared.settings.name in beat.watchers
-        member.pause_ms = 0 if is_watched else beat.every * shared.settings.heartbeat_ms
-        member.calls, member.every, member.unreached = beat.calls, beat.every, beat.unreached
+        """Record a new heartbeat, and process its suspicions and its roll call. Returns True if
+        this node has to act on them."""
+        shared, settings = self._shared, self._shared.settings
+        has_expired = now.mono_ms - member.beat_ms > settings.suspicion_fresh_ms + member.pause_ms
+        is_watched = beat.every == 1 or settings.name in beat.watchers
+        member.on_heartbeat(beat, 0 if is_watched else beat.every * settings.heartbeat_ms, now)
         is_called = beat.calls > self.calls
         if is_called:
             self._join_roll_call(beat.calls, now)
@@ -121,20 +121,18 @@ class FailureDetector:
         if not (previous or beat.suspicions):
             return is_called
         # Every heartbeat lists the dead, so only a changed or expired list is an update.
-        has_update = passed_ms > fresh_ms
+        has_update = has_expired
         if tuple(previous.values()) != beat.suspicions:
-            member.suspicions = {(each.name, each.incarnation): each for each in beat.suspicions}
-            since_ms = member.accused_ms
-            member.accused_ms = {key: since_ms.get(key, now.mono_ms) for key in member.suspicions}
+            member.take_suspicions(beat.suspicions, now)
             has_update |= previous != member.suspicions
         self._is_due |= has_update
         for key, suspicion in member.suspicions.items():
-            if suspicion.name == shared.settings.name:
+            if suspicion.name == settings.name:
                 self._refute(suspicion, member, now)
                 continue
             suspect = shared.members.get(suspicion.name)
             if suspect is not None and suspect.incarnation == suspicion.incarnation:
-                suspect.refutation = max(suspect.refutation, suspicion.refutation)
+                suspect.on_suspected(suspicion)
                 if suspicion.refused:
                     has_update |= self._probe(suspect, now)
             self._unknown_nodes.suspected(suspect, suspicion, member, member.accused_ms[key], now)
@@ -149,8 +147,7 @@ class FailureDetector:
         self._roll_call_ms = now.mono_ms
         self._is_due = self.beat_wanted = True
         for member in self._shared.members.all():
-            if member.calls < number and member.called_ms <= member.last_heard_ms:
-                member.called_ms = now.mono_ms
+            member.on_roll_call(number, now)
 
     def _refute(self, suspicion: Suspicion, by: Member, now: Now) -> None:
         shared = self._shared
@@ -168,9 +165,10 @@ class FailureDetector:
             return False
         if suspect.refused_ms is not None:
             return False
-        if suspect.probed_ms is not None and now.mono_ms - suspect.probed_ms < PROBE_INTERVAL_MS:
+        probed_ms = self._probed_ms.get(suspect.name)
+        if probed_ms is not None and now.mono_ms - probed_ms < PROBE_INTERVAL_MS:
             return False
-        suspect.probed_ms = now.mono_ms
+        self._probed_ms[suspect.name] = now.mono_ms
         self._shared.outbox.outgoing.append(Probe(suspect.address))
         return True
 
@@ -181,12 +179,8 @@ class FailureDetector:
             return
         if member.refused_ms is None:
             self.beat_wanted = True
-        member.refused_ms = now.mono_ms
+        member.on_refusal(now)
         self._is_due = True
-
-    def on_goodbye(self, member: Member) -> None:
-        """Record that the member has left. That state is final for its incarnation."""
-        member.state = LEFT
 
     def on_claim(self, owner: str, incarnation: int) -> None:
         """Record that a claim to a gate has arrived. The node that made it may be running, although
@@ -199,13 +193,10 @@ class FailureDetector:
     def admitted(self, member: Member, known: Member | None, now: Now) -> None:
         """Start to track a member that a hello has admitted in place of ``known``."""
         self._unknown_nodes.admitted(member)
-        member.alive_since_ms = now.mono_ms
-        if known is not None and known is not member:
-            is_other = known.replica != member.replica or known.incarnation > member.incarnation
-            member.replaced = known.replaced | ({known.incarnation} if is_other else set())
+        self._probed_ms.pop(member.name, None)
         self._is_due = True
         was_up = known is not None and known.state in (ALIVE, SUSPECT)
-        if was_up and known is not member:
+        if was_up:
             self._note_death(member.name, now)  # The earlier incarnation died unnoticed.
 
     # --- unknown nodes -------------------------------------------------------------------
@@ -264,21 +255,19 @@ class FailureDetector:
             if is_doubted and not self._is_confirmed(
                 member.name, member.incarnation, member.refutation, now
             ):
-                state, member.refused_ms = SUSPECT, None
-            if state is member.state:
+                state = SUSPECT
+                member.forget_refusal()
+            before = member.state
+            if state is before:
                 continue
-            before, member.state = member.state, state
+            member.change_state(state, now)
             if state is DEAD:
                 self._note_death(member.name, now)
-                member.lost_beat, member.lost_ms = member.beat, member.beat_ms
-            elif state is ALIVE and before is DEAD:
-                member.alive_since_ms = now.mono_ms
-            if state is SUSPECT:
+            elif state is SUSPECT:
                 self.beat_wanted = True
-                if self.thinning.every > 1 and member.last_heard_ms >= self._roll_call_ms:
-                    self._join_roll_call(
-                        self.calls + 1, now
-                    )  # It was heard after the last roll call.
+                is_heard_since_roll_call = member.last_heard_ms >= self._roll_call_ms
+                if self.thinning.every > 1 and is_heard_since_roll_call:
+                    self._join_roll_call(self.calls + 1, now)
             yield member, before
 
     def _are_unchanged(self, members: Sequence[Member], now: Now) -> bool:
@@ -322,7 +311,7 @@ class FailureDetector:
             is_heard = member.last_heard_ms > member.refused_ms + settings.refusal_late_ms
             is_stale = now.mono_ms - member.refused_ms >= REFUSAL_FRESH_MS
             if is_heard or (is_stale and member.state is not DEAD):
-                member.refused_ms = None
+                member.forget_refusal()
         is_quiet = now.mono_ms < self._quiet_until_ms
         if member.refused_ms is not None:
             if member.state is DEAD or self._is_refused_by_all(member, now):

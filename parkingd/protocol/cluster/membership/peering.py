@@ -47,9 +47,6 @@ too, but they may be lost, and two members that join at the same moment are not 
 list. If halved, two members that only a third one knows connect after 5 s instead of 10 s. If
 doubled, nodes that already know each other exchange half as many hellos."""
 
-PREDECESSORS_MAX: Final = 8
-"""A late hello is recognised for this many restarts of its sender."""
-
 
 class PeeringListener(Protocol):
     """Callbacks from the hello handshake to the rest of the node."""
@@ -278,8 +275,8 @@ class Peering:
         member = self._shared.members.get(sender.name)
         if member is not None and _is_same_process(member, sender, hello):
             # It was admitted while it was blank, and has joined the other car park.
+            member.dismiss()
             self._listener.on_member_dismissed(member)
-            member.process = 0  # Unlike a process that has left, this one may be admitted again.
             self.book.remove(member.address)
             self._shared.outbox.outgoing.append(Disconnect(member.address, member.pub_port))
         self.other_car_parks.refuse(sender, address, now)
@@ -396,10 +393,8 @@ class Peering:
         lot = hello.lot
         if known is not None and same:
             member = known
-            if lot not in (None, member.lot):  # A process never goes back to having no lot.
-                member.lot, has_changed = lot, True
-            member.move(address, _pub_port_of(address, hello), now)
-            member.last_heard_ms = now.mono_ms  # The next failure check updates its state.
+            has_changed |= lot not in (None, member.lot)
+            member.on_further_hello(address, _pub_port_of(address, hello), lot, now)
             member.clock.sample(hello.wall_ms, now)
         else:
             member = Member(
@@ -413,6 +408,7 @@ class Peering:
                 ephemeral=hello.ephemeral,
                 is_observer=hello.is_observer,
                 last_heard_ms=now.mono_ms,
+                alive_since_ms=now.mono_ms,
                 clock=ClockEstimate(self._first_clock_offset_ms(hello, now)),
                 level=hello.level,
                 advertised=Address(hello.host, hello.port) if hello.host else None,
@@ -420,24 +416,18 @@ class Peering:
                 reach=Reach(now.mono_ms),
                 process=hello.process,
             )
-            if known is not None:  # The same machine, the same clock: see `ClockEstimate.sample`.
-                member.clock.offset_ms = known.clock.offset_ms
-                member.clock.sample(hello.wall_ms, now)
-                replaced = known.incarnation, known.process
-                member.predecessors = (replaced, *known.predecessors)[:PREDECESSORS_MAX]
-                if known.replica == member.replica:
-                    _, member.announced_seq = known.last_announced
+            if known is not None:
+                member.succeed(known, hello.wall_ms, now)
             self._listener.on_member_admitted(member, known, now)
             shared.members.put(member)
             shared.journal.note_member("member_joined", member, now)
             shared.outbox.notice(
                 Level.INFO, "member_found", member=sender.name, address=str(address)
             )
-        member.equipped_lot = hello.equipped_lot
-        own_seq = from_wire(hello.context).highest(member.replica)
-        member.announced_seq = max(member.announced_seq, own_seq)
+        member.on_announcement(from_wire(hello.context).highest(member.replica), hello.equipped_lot)
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
-        self.connection_reversal.heard(member, sender.link)
+        if member.heard_on(sender.link):
+            shared.make_nonces_unique()
         self.book.note(member)
         self._learn_addresses(sender.name, address.host, hello, now)
         if has_changed:
