@@ -1,5 +1,6 @@
 """Reads the file of `devices apply`: checks its tables, and takes the passwords out of them."""
 
+import re
 import secrets
 import ssl
 from collections.abc import Callable, Iterator
@@ -20,7 +21,7 @@ from parkingd.core.lot.device_tables import (
 from parkingd.core.lot.devices import NO_DEVICES, OUT, Devices, Display, Endpoint, Relay
 from parkingd.core.lot.endpoint_tables import PASSWORD
 from parkingd.core.remarks import Coded, about_field
-from parkingd.devices.command_checks import check_command
+from parkingd.devices.mqtt.topics import matches
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
 from parkingd.formats.cameras.tables import read_replicated_camera
@@ -45,6 +46,14 @@ _SELECTING_KEYS: Final = (
 type Seal = Callable[[str, Endpoint], tuple[str, str]]
 """A function that seals the password of a device. It returns the name under which the password is
 stored, and the sealed text, which is empty if it is stored already."""
+_SECRET: Final = re.compile(
+    r"(authorization|cookie|token|secret|\bpass|passw(?:or)?d|pwd|(?:api|auth)[-_]?key)"
+    r"""["']?\s*[:=>](?![^&,<]*\{password\})|/api/(webhook)/(?!\{password\})""",
+    re.IGNORECASE,
+)
+"""Matches a name that usually has a secret as its value, unless that value is the placeholder
+``{password}``."""
+_TOGGLE: Final = re.compile(r"(?<![a-z_])toggle\b", re.IGNORECASE)
 
 
 def read_file(text: str, seal: Seal) -> DeviceTables:
@@ -164,7 +173,7 @@ def _check_outputs(devices: Devices) -> Iterator[str]:
             yield f"{device.name}: {advice}"
         if not isinstance(device, Relay):
             continue
-        yield from check_command(device, devices)
+        yield from _check_command(device, devices)
         output = (
             device.address,
             device.relay,
@@ -178,3 +187,46 @@ def _check_outputs(devices: Devices) -> Iterator[str]:
             if device.name.startswith(SIGNS):
                 raise UsageError(what, "give the lamp a relay of its own")
             yield what
+
+
+def _check_command(relay: Relay, devices: Devices) -> Iterator[str]:
+    """Find the mistakes that a valid table can still have in the command of a general relay. Raises
+    UsageError for an error, and yields a warning for a probable mistake. A preset always passes."""
+    if any(map(_TOGGLE.search, relay.texts)):
+        yield Coded(
+            f"{relay.name}: a command that toggles can leave the relay closed, or close the arm",
+            "command_toggles",
+        )
+    if relay.http is not None:
+        yield from _check_secrets(relay)
+    elif relay.topic:
+        yield from _unsealed_secrets(relay)
+        if relay.broker is None:
+            raise UsageError(
+                Coded(f"{relay.name}: a topic needs a broker", "broker_needed"),
+                "add the table [mqtt]",
+            )
+        for name, table in devices.cameras.items():
+            if matches(str(table.get("topic", "")), relay.topic):
+                what = f"{place_of_camera(name)} would take the commands of {relay.name} for cars"
+                raise UsageError(what, "give them different topics")
+
+
+def _unsealed_secrets(relay: Relay) -> Iterator[str]:
+    for found in filter(None, map(_SECRET.search, relay.texts)):
+        yield f"{relay.name}: the value of {found[1] or found[2]} would be stored unsealed"
+
+
+def _check_secrets(relay: Relay) -> Iterator[str]:
+    """Raise UsageError if a relay's command has a secret in clear text instead of ``{password}``,
+    or if nothing uses the password. A relay has only one encrypted password, so a second secret
+    only yields a warning."""
+    for what in _unsealed_secrets(relay):
+        if not relay.uses(PASSWORD):
+            raise UsageError(
+                what, "write {password} in place of the secret, and give it as password"
+            )
+        yield what
+    if relay.secret and not (relay.user or relay.uses(PASSWORD)):
+        hint = "give a user, or write {password} in url, headers or body"
+        raise UsageError(f"{relay.name}: nothing uses the password", hint)

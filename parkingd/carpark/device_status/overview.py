@@ -2,23 +2,45 @@
 
 A device may post to several nodes, or move between them, so each value comes from the report that
 has the latest one.
+
+For `devices`, these rows are joined with the tables of the devices.
 """
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from typing import Final
 
-from parkingd.carpark.api.outcomes import CameraList, CameraRow, DeviceList, IgnoredRow, RefusalRow
+from parkingd.carpark.api.outcomes import (
+    CameraList,
+    CameraRow,
+    DeviceList,
+    DeviceRow,
+    EndpointRow,
+    IgnoredRow,
+    RefusalRow,
+)
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings, clock_offset_ms
 from parkingd.carpark.device_status.endpoints import Endpoints
 from parkingd.carpark.device_status.exchange import Report, ReportExchange
-from parkingd.carpark.device_status.listing import device_list
 from parkingd.carpark.device_status.quality import ReadingQuality
-from parkingd.core.lot.device_tables import place_of_camera
+from parkingd.core.lot.device_tables import gate_of_camera, place_of_camera
+from parkingd.core.lot.devices import Devices
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.reports import CameraState
+
+type _State = tuple[str | None, str, str, int | None]
+"""The last fields of a `DeviceRow`."""
+
+_UNKNOWN: Final[_State] = (None, "unknown", "no node has tried it yet", None)
+_UNSERVED: Final[_State] = (
+    None,
+    "unknown",
+    "no node takes its messages: give --api to parkingd or `parkingd install`",
+    None,
+)
 
 
 class DeviceOverview:
@@ -56,7 +78,7 @@ class DeviceOverview:
         reports = (report for reports in self._by_camera() for report in reports)
         cameras = (self._row([it], now) for it in reports if it.state.is_configured)
         tables = self._shared.replica.state.metadata.devices
-        return device_list(tables, cameras, self._endpoints.rows())
+        return _device_list(tables, cameras, self._endpoints.rows())
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """The warnings about all cameras and endpoints, without duplicates."""
@@ -160,3 +182,36 @@ def _refusal_row(report: Report[CameraState], *, is_open: bool) -> RefusalRow | 
     return RefusalRow(
         state.refused_ms, report.node, state.refused_sender, cause.code, reason, cause.hint, is_open
     )
+
+
+def _device_list(
+    devices: Devices, cameras: Iterable[CameraRow], endpoints: Iterable[EndpointRow]
+) -> DeviceList:
+    """One row for each device and each node that reports on it. ``cameras`` has one row for each
+    camera and node. The devices in a node's own file are included, without their type."""
+    tables = {
+        it.name: (it.kind, getattr(it, "topic", "") or it.address) for it in devices.endpoints()
+    }
+    for name, table in devices.cameras.items():
+        gate = gate_of_camera(name)
+        path = f"/v1/cameras/{name}" if gate is None else f"/v1/gates/{gate}/plates"
+        source = table.get("topic", path)
+        tables[place_of_camera(name)] = (str(table.get("format", "own")), str(source))
+    states: defaultdict[str, list[_State]] = defaultdict(list)
+    for camera in cameras:
+        reason = camera.refusal.reason if camera.refusal and camera.state == "refused" else ""
+        state = (camera.nodes[0], camera.state, reason, camera.last_heard)
+        states[place_of_camera(camera.name)].append(state)
+    for row in endpoints:
+        states[row.name].append((row.node, row.state, row.reason, row.checked))
+    for name in map(place_of_camera, devices.cameras):
+        states.setdefault(name, [_UNSERVED])
+    rows: list[DeviceRow] = []
+    for name in sorted(tables.keys() | states.keys(), key=_order):
+        type_, address = tables.get(name, ("local", ""))
+        rows += (DeviceRow(name, type_, address, *it) for it in sorted(states[name] or [_UNKNOWN]))
+    return DeviceList(tuple(rows))
+
+
+def _order(name: str) -> list[str]:
+    return [part.zfill(4) if part.isdecimal() else part for part in name.split(".")]

@@ -1,19 +1,32 @@
-"""The restore of the service: `storage.restore` as a step of an installation."""
+"""The restore of the service: `storage.restore` as a step of an installation.
 
+The backup of another car park is refused while a member of this one answers. All sites that follow
+the manual have the same node and cluster names, so only the lot's id tells their backups apart. A
+restored node would merge the other site's cars, tokens and devices into every member, and no later
+restore on this machine could take them back.
+"""
+
+import asyncio
 import atexit
+import contextlib
 import shutil
 import sqlite3
 import tempfile
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
+from parkingd.cli.install import service
 from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, USER, Step, run
-from parkingd.cli.install.other_car_park import refuse_other_car_park
-from parkingd.cli.install.settings import Settings, is_listening
+from parkingd.cli.install.settings import Settings, address_file, is_listening
 from parkingd.cli.install.sources import Flags
 from parkingd.cli.text.backup_summary import backup_summary, restore_summary
+from parkingd.client import Error
 from parkingd.config import Config
+from parkingd.core.lot.metadata import LotMetadata, founder_of
+from parkingd.daemon.version_check import collect_hellos
 from parkingd.errors import ConfigError
+from parkingd.protocol.context.node_context import from_wire
+from parkingd.protocol.wire.messages import Address, Hello
 from parkingd.storage.disk import files
 from parkingd.storage.disk.data_dir import DATABASE_FILE, stored_identity
 from parkingd.storage.restore import replacement
@@ -127,3 +140,42 @@ def _checked(file: Path, accepted: Collection[str] = ()) -> CheckedBackup:
     folder = tempfile.mkdtemp(prefix="parkingd-", dir="/var/tmp")
     atexit.register(shutil.rmtree, folder)
     return check_backup(file, Path(folder), accepted)
+
+
+def refuse_other_car_park(backup: CheckedBackup, settings: Settings) -> None:
+    """Raise ConfigError if a node of another lot answers."""
+    name, file, lot = settings.config.name, backup.file, backup.lot
+    known = [*stored_addresses(DATA), *stored_addresses(backup.copy.parent)]
+    # Local discovery does not read the runtime directory of another user.
+    if (replaced := settings.replaced) and (own := address_file(replaced.socket)):
+        known.append(Address(own.host, own.port))
+    others: set[str] = set()
+    for keys, config in settings.memberships().items():
+        hellos, _ = asyncio.run(collect_hellos(config, keys, known))
+        others |= {member for member, hello in hellos.values() if is_other_lot(lot, hello)}
+    if replaced and _is_unused(replaced.socket):
+        others.discard(name)
+    if others:
+        raise ConfigError(
+            f"{file} is a backup of another car park than the one that runs on "
+            f"{', '.join(sorted(others))}; nothing was changed",
+            "give a backup of this car park; to replace the car park, first run `sudo systemctl "
+            "stop parkingd` on all its machines",
+        )
+
+
+def is_other_lot(lot: LotMetadata, hello: Hello) -> bool:
+    """Whether the sender of the hello has a lot that is unrelated to this one. A merge changes the
+    id of one lot, but the merged lot has the events of both founders."""
+    if hello.lot is None or lot.lot is None or not hello.founded:
+        return False
+    has_merged = bool(from_wire(hello.context).upto(founder_of(lot.lot)))
+    return not (hello.lot == lot.lot or has_merged or founder_of(hello.lot) in lot.names)
+
+
+def _is_unused(control: Path) -> bool:
+    """Whether this node has no other member, no car and no listed plate, as after a plain
+    `parkingd install` on a new machine."""
+    with contextlib.suppress(Error), service.connect(control) as park:
+        return not (park.members().items[1:] or park.lot().inside or park.known_plates().items)
+    return False

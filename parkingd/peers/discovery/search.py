@@ -1,16 +1,38 @@
-"""Runs all discovery sources of one daemon and merges their results."""
+"""Runs all discovery sources of one daemon and merges their results.
+
+The result is the union of the candidates of all sources. An address is gone when no source proposes
+it.
+"""
 
 import asyncio
 from collections.abc import Callable, Iterable
 from typing import Final, Protocol
 
-from parkingd.peers.discovery.proposals import Proposals
 from parkingd.peers.discovery.static import FIRST_ROUND_S, StaticSource
 from parkingd.protocol.api.facts import Candidate, DiscoveryReady, Fact, Finding, MergePermitted
 from parkingd.protocol.wire.messages import Address
 
 JOINED_MAX: Final = 64
 """The maximum number of addresses added at run time. Each has a task of its own."""
+
+
+class Proposals:
+    """Candidates by address and source. Their number is bounded, because each source bounds its
+    own."""
+
+    def __init__(self) -> None:
+        self._candidates: dict[tuple[Address, str], Candidate] = {}
+
+    def update(self, candidate: Candidate) -> Candidate:
+        """Record a candidate or its withdrawal, and return what to report to the node. If another
+        source still proposes a withdrawn address, that is the other source's candidate."""
+        key = (candidate.address, candidate.source)
+        if not candidate.gone:
+            self._candidates[key] = candidate
+            return candidate
+        self._candidates.pop(key, None)
+        others = (each for (at, _), each in self._candidates.items() if at == candidate.address)
+        return next(others, candidate)
 
 
 class Source(Protocol):

@@ -8,6 +8,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Callable
 from functools import partial
+from pathlib import Path
 from typing import Any, Final
 
 from parkingd.client.errors import Error
@@ -27,12 +28,19 @@ from parkingd.web.office.browser_rules import HEADERS, refuse_forgery, to_https
 from parkingd.web.office.certificates import Certificates
 from parkingd.web.office.session_paths import SESSION_PATHS, office_openapi
 from parkingd.web.office.sessions import Sessions, cookie_name
-from parkingd.web.office.static_files import static_files
 
 NO_PATH: Final = Error("unknown_path", "no such path", "cameras post to the port of --api")
 NO_PICTURE: Final = Error("unknown_path", "no such picture", "a picture is kept for minutes")
 
 PICTURES_PATH: Final = "/pictures/"
+STATIC_FOLDER: Final = Path(__file__).with_name("static")
+
+CONTENT_TYPES: Final = {
+    ".css": "text/css; charset=utf-8",
+    ".html": "text/html; charset=utf-8",
+    ".js": "text/javascript; charset=utf-8",
+    ".svg": "image/svg+xml",
+}
 
 
 class OfficeService(ApiService):
@@ -129,3 +137,19 @@ class OfficeService(ApiService):
 
 def _no_session(hint: str) -> Error:
     return Error("unauthorized", "no valid session", hint)
+
+
+def static_files() -> dict[str, Response]:
+    """The response for the path of each file of the page. The files are read once, so a request
+    never names a path on the disk, and an upgrade of the package does not mix a new page with a
+    running daemon."""
+    return {
+        _static_path(file): Response(200, file.read_bytes(), CONTENT_TYPES[file.suffix])
+        for file in STATIC_FOLDER.rglob("*")
+        if file.suffix in CONTENT_TYPES
+    }
+
+
+def _static_path(file: Path) -> str:
+    name = file.relative_to(STATIC_FOLDER).as_posix()
+    return "/" if name == "index.html" else f"/static/{name}"

@@ -4,12 +4,22 @@
 
 Every document is built on request from the node's own reports. None contains a plate: people who
 may see the health of a car park need not know which cars are inside.
+
+Each page for browsers is one self-contained file that queries only its own origin. A Content
+Security Policy allows only the file's inline script and style sheet, identified by their hashes.
+User-supplied text therefore could not run as a script even if the page inserted it as markup, which
+it never does.
 """
 
+import hashlib
 import json
+import re
+from base64 import b64encode
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
+from functools import cache
 from http import HTTPStatus
+from importlib.resources import files
 from typing import Final, Protocol
 
 from parkingd.carpark.api.commands import (
@@ -40,13 +50,13 @@ from parkingd.web.ops.health import (
     rows_of,
 )
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition
-from parkingd.web.ops.page import load_page, wants_page
 from parkingd.web.ops.scrape import DaemonView, MetricsInput
 
 DEGRADED_HEADER: Final = "X-Parkingd-Degraded"
 
 ANY_ORIGIN: Final = ("Access-Control-Allow-Origin", "*")
 """Lets a web page from another site, such as a sign, read the occupancy."""
+HTML: Final = "text/html"
 
 
 class Unanswered(Exception):
@@ -86,7 +96,7 @@ class Routes:
     def __init__(self, backend: Backend) -> None:
         self._backend = backend
         self._day = Day(backend.read_lines, backend.read_counts)
-        self._page = load_page("page.html")
+        self._page = _load_page("page.html")
         self._paths: dict[str, Callable[[bool], Awaitable[Response]]] = {
             "/livez": self._livez,
             "/readyz": self._readyz,
@@ -102,7 +112,7 @@ class Routes:
     async def answer(self, request: Request) -> Response:
         """The response to a GET request, which may have the query ``?verbose``."""
         path, query = request.path, request.query
-        if path == "/" and wants_page(request.headers.get("accept", "")):
+        if path == "/" and _wants_page(request.headers.get("accept", "")):
             return self._page
         page = self._paths.get(path)
         if page is None:
@@ -153,7 +163,7 @@ class Routes:
         return _json_response(document, HTTPStatus.OK)
 
     async def _sign_page(self, _: bool) -> Response:
-        return load_page("sign.html")
+        return _load_page("sign.html")
 
     async def _gates(self, _: bool) -> Response:
         return self._json(await self._backend.ask(ReadGates(), GateList), HTTPStatus.OK)
@@ -191,3 +201,40 @@ def _health(of: str, checks: list[Check], status: Status | None, *, is_verbose: 
     headers = ((DEGRADED_HEADER, ", ".join(degraded)),) if degraded else ()
     code = HTTPStatus.OK if has_passed else HTTPStatus.SERVICE_UNAVAILABLE
     return Response(code, text.encode(), headers=headers)
+
+
+def _wants_page(accept: str) -> bool:
+    """Whether this ``Accept`` header is a browser's. Probes, scrapers and curl do not name HTML."""
+    return HTML in accept.lower()
+
+
+@cache
+def _load_page(file: str) -> Response:
+    """A page, with the colours of the office, and its Content Security Policy."""
+    web = files("parkingd.web")
+    theme = web.joinpath("office/static/styles/theme.css").read_text("utf-8")
+    text = web.joinpath("ops", file).read_text("utf-8").replace("/* theme.css */", theme)
+    policy = "; ".join(
+        (
+            "default-src 'none'",
+            f"script-src {_hashes(text, 'script')}",
+            f"style-src {_hashes(text, 'style')}",
+            "connect-src 'self'",
+            "img-src data:",
+            "base-uri 'none'",
+            "form-action 'none'",
+            "frame-ancestors 'none'",
+        )
+    )
+    headers = (
+        ("Content-Security-Policy", policy),
+        ("Referrer-Policy", "no-referrer"),
+        ("Vary", "Accept"),
+    )
+    return Response(HTTPStatus.OK, text.encode(), f"{HTML}; charset=utf-8", headers)
+
+
+def _hashes(text: str, element: str) -> str:
+    found = re.findall(rf"<{element}>(.*?)</{element}>", text, re.DOTALL)
+    digests = (b64encode(hashlib.sha256(inner.encode()).digest()).decode() for inner in found)
+    return " ".join(f"'sha256-{digest}'" for digest in digests)

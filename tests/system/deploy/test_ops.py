@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from parkingd.web.office.static_files import static_files
+from parkingd.web.office.service import static_files
 from tests import ROOT
 from tests.support.polling import until
 from tests.system.deploy.engine import Engine

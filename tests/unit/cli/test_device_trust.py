@@ -4,7 +4,7 @@ import tomllib
 
 import pytest
 
-from parkingd.cli.commands.device_trust import pinned_line, with_ca_files
+from parkingd.cli.commands.devices import pinned_line, with_ca_files
 from parkingd.errors import UsageError
 from tests.support.certificates import make_certificate
 

@@ -8,7 +8,7 @@ import pytest
 from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.other_plates import just_read
 from parkingd.carpark.api.outcomes import Change
-from parkingd.cli.commands.device_trust import offered_certificates
+from parkingd.cli.commands.devices import offered_certificates
 from parkingd.cli.text.render import as_table, as_tsv
 from parkingd.client.answers import EndpointRow
 from parkingd.client.control.client import error_in

@@ -4,7 +4,7 @@ import tomllib
 
 import pytest
 
-from parkingd.cli.commands.device_trust import with_ca_files
+from parkingd.cli.commands.devices import with_ca_files
 from parkingd.config.layers import file_layer
 from parkingd.devices.file import read_file
 from parkingd.errors import ConfigError, UsageError

@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.carpark.api.commands import ReadCandidates, ReadStatus
 from parkingd.carpark.api.outcomes import Status
-from parkingd.peers.discovery.proposals import Proposals
+from parkingd.peers.discovery.search import Proposals
 from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
