@@ -12,8 +12,10 @@ itself, as it would in a partition. A car in front of a barrier waits only until
 been silent for `barrier_takeover_ms`. See docs/internals/admission.md#broken-links.
 """
 
+from collections import deque
 from collections.abc import Callable, Collection
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from parkingd.carpark import previous_release
@@ -38,22 +40,29 @@ OWNER_POLL_MS: Final = 200
 """Polling interval for a request at a gate without a reachable owner. A new claim to the gate
 triggers a retry at once; polling covers every other change."""
 RELAYED_MAX: Final = 4_096
-"""A relay remembers the return paths of this many requests, and drops the oldest first."""
+"""A relay remembers the return paths of its latest requests, up to this number."""
+
+type _Answer = EnterAnswer | OldEnterAnswer
+_ANSWERS: Final = (EnterAnswer, OldEnterAnswer)
 
 
 class Forwarding:
     """The requests that this node has sent on, for its own clients and as a relay."""
 
     def __init__(
-        self, shared: NodeContext, gates: GateOwnership, has_barrier: Callable[[int], bool]
+        self,
+        shared: NodeContext,
+        gates: GateOwnership,
+        has_barrier: Callable[[int], bool],
+        on_outcome: Callable[[PendingEnter, Decision | Failure, Now], None],
     ) -> None:
+        """``on_outcome`` gets the response to the latest attempt for a client of this node."""
         self._shared = shared
         self._gates = gates
         self._has_barrier = has_barrier
-        self._forwarded: dict[int, PendingEnter] = {}
-        """Nonce of the latest attempt -> the request of a client of this node."""
-        self._relayed: dict[int, PendingEnter] = {}
-        """Nonce -> a request of another node."""
+        self._on_outcome = on_outcome
+        self._relayed: deque[int] = deque()
+        """The nonces of the latest requests of other nodes."""
         self._unanswered: dict[int, tuple[int, int]] = {}
         """Gate -> since when clients have waited for its owner, and when one last waited."""
 
@@ -81,7 +90,7 @@ class Forwarding:
         via = (self._shared.settings.name,) if may_relay else ()
         nonce = self._ask(hop, car, (claim.epoch, owner), via, now)
         attempts.note_sent(nonce, fence, now.mono_ms + self._shared.settings.forward_retry_ms)
-        self._forwarded[nonce] = car
+        self._shared.questions.expect(nonce, _ANSWERS, partial(self._on_answer, car))
         self._shared.counters["enters_passed_on"] += 1
 
     def is_answer_due(self, car: PendingEnter, now: Now) -> bool:
@@ -94,33 +103,27 @@ class Forwarding:
     def cancel(self, car: PendingEnter) -> None:
         """Ignore the response to the latest attempt."""
         if car.attempts.nonce is not None:
-            self._forwarded.pop(car.attempts.nonce, None)
+            self._shared.questions.close(car.attempts.nonce)
             car.attempts.close()
 
-    def on_answer(
-        self, answer: EnterAnswer | OldEnterAnswer
-    ) -> tuple[PendingEnter, Decision | Failure] | None:
-        """The client's request that this response is for, and its outcome. The response to a
-        relayed request is sent back. One that nobody awaits, or that is unreadable, is dropped."""
-        shared = self._shared
-        car = self._forwarded.get(answer.nonce) or self._relayed.pop(answer.nonce, None)
-        if car is not None and isinstance(answer, OldEnterAnswer) and not car.has_old_form:
-            answer = previous_release.new_enter_answer(shared, answer, car.command, car.key)
-        if car is not None and car.route is not None:
-            shared.outbox.send(car.route, replace(answer, nonce=car.nonce))
-            return None
-        outcome = None
-        if car is not None and isinstance(answer, EnterAnswer):
-            self.cancel(car)
-            outcome = lane_codec.unpack_outcome_untrusted(answer.outcome, car.command)
-        if car is None or not isinstance(outcome, Decision | Failure):
-            shared.counters["enter_answers_unasked"] += 1
-            return None
+    def receive_answer(self, member: Member, answer: _Answer, now: Now) -> None:
+        """Handle the response to a forwarded or relayed request. A duplicate is dropped."""
+        if not self._shared.questions.answer(member, answer, now):
+            self._shared.counters["enter_answers_unasked"] += 1
+
+    def _on_answer(self, car: PendingEnter, member: Member, answer: _Answer, now: Now) -> None:
+        if isinstance(answer, OldEnterAnswer):
+            answer = previous_release.new_enter_answer(self._shared, answer, car.command, car.key)
+        self.cancel(car)
+        outcome = lane_codec.unpack_outcome_untrusted(answer.outcome, car.command)
+        if not isinstance(outcome, Decision | Failure):
+            self._shared.counters["enter_answers_unasked"] += 1
+            return
         if isinstance(outcome, Failure) and answer.owner:
             # The owner wrote the message, so "this node" in it is not the client's node.
             said = f"{answer.owner}, which serves gate {car.command.gate}, says: {outcome.reason}"
             outcome = replace(outcome, reason=reworded(outcome.reason, said))
-        return car, outcome
+        self._on_outcome(car, outcome, now)
 
     def retry_soon(self, car: PendingEnter, now: Now) -> None:
         """Schedule a retry, because the latest attempt has found no node that may decide. If the
@@ -202,11 +205,20 @@ class Forwarding:
         is_near = hops[0].name == owner or not _suspects(hops[0], owner)
         hop = hops[0] if is_near else shared.rng.choice(hops)  # A retry may take another branch.
         if len(self._relayed) >= RELAYED_MAX:
-            del self._relayed[next(iter(self._relayed))]
+            shared.questions.close(self._relayed.popleft())
         via = (*car.via, shared.settings.name)
-        self._relayed[self._ask(hop, car, (epoch, owner), via, now)] = car
+        nonce = self._ask(hop, car, (epoch, owner), via, now)
+        shared.questions.expect(nonce, _ANSWERS, partial(self._relay_answer, car))
+        self._relayed.append(nonce)
         shared.counters["enters_relayed"] += 1
         return True
+
+    def _relay_answer(self, car: PendingEnter, member: Member, answer: _Answer, now: Now) -> None:
+        assert car.route is not None
+        self._shared.questions.close(answer.nonce)
+        if isinstance(answer, OldEnterAnswer) and not car.has_old_form:
+            answer = previous_release.new_enter_answer(self._shared, answer, car.command, car.key)
+        self._shared.outbox.send(car.route, replace(answer, nonce=car.nonce))
 
     # --- paths ---------------------------------------------------------------------------
 
@@ -247,7 +259,7 @@ class Forwarding:
         self, hop: Member, car: PendingEnter, claim: tuple[int, str], via: tuple[str, ...], now: Now
     ) -> int:
         """Send one attempt with the time that the request has left. Returns its nonce."""
-        nonce = self._shared.next_nonce()
+        nonce = self._shared.questions.next_nonce()
         # A relay adds the delay so far, so that the owner sees the age of the whole attempt.
         sent_ms = now.mono_ms if car.sent_ms is None else car.sent_ms
         ask = EnterAsk(

@@ -427,7 +427,7 @@ class Peering:
         member.on_announcement(from_wire(hello.context).highest(member.replica), hello.equipped_lot)
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
         if member.heard_on(sender.link):
-            shared.make_nonces_unique()
+            shared.questions.make_nonces_unique()
         self.book.note(member)
         self._learn_addresses(sender.name, address.host, hello, now)
         if has_changed:

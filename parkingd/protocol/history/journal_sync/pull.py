@@ -84,7 +84,8 @@ ALONE_MS: Final = 10_000
 _NEVER: Final = -(2**62)
 
 type _Request = PastAsk | PastWant | PastTotalsAsk
-type Response = PastChanges | PastPage | PastTotals
+type _Response = PastChanges | PastPage | PastTotals
+_RESPONSES: Final = (PastChanges, PastPage, PastTotals)
 
 
 @dataclass(slots=True)
@@ -159,7 +160,7 @@ class JournalPull:
         """Compare the whole journal with the members again, because the earlier rounds may have
         left lines out."""
         self._progress.clear()
-        self._round = self._page = None
+        self._drop_round()
         self.on_lines_missed(now)
 
     def unread(self) -> list[Member]:
@@ -276,7 +277,7 @@ class JournalPull:
         """Send the next request, or end the round."""
         progress = round_.progress
         changes = round_.changes
-        nonce = self._shared.next_nonce()
+        nonce = self._shared.questions.next_nonce()
         round_.until_ms = now.mono_ms + STEP_MS_MAX
         if round_.wants:
             self._send(round_, PastWant(nonce, _first_wants(round_.wants)), now)
@@ -311,17 +312,21 @@ class JournalPull:
         round_.request, round_.sent_ms = request, now.mono_ms
         member = self._shared.members.get(round_.name)
         assert member is not None
+        self._shared.questions.expect(request.nonce, _RESPONSES, partial(self._on_response, round_))
         self._shared.outbox.send(member.link, request)
 
     def _abandon(self) -> None:
         self._shared.counters["past_rounds_failed"] += 1
+        self._drop_round()
+
+    def _drop_round(self) -> None:
+        self._shared.questions.close_all(_RESPONSES)
         self._round = self._page = None
 
-    def receive(self, member: Member, response: Response, now: Now) -> None:
-        """Continue the round with this response. A late or unfitting one is dropped."""
-        round_ = self._round
-        if round_ is None or member.name != round_.name or not _answers(response, round_.request):
+    def _on_response(self, round_: _Round, member: Member, response: _Response, now: Now) -> None:
+        if member.name != round_.name or not _answers(response, round_.request):
             return
+        self._shared.questions.close(response.nonce)
         round_.request = None
         if isinstance(response, PastPage | PastTotals):
             self._page = response
@@ -382,17 +387,17 @@ class JournalPull:
         self._advance(round_, now)
 
 
-def _answers(response: Response, request: _Request | None) -> bool:
-    """Whether this is the response to the request, and advances the round."""
+def _answers(response: _Response, request: _Request | None) -> bool:
+    """Whether this response fits the request, and advances the round."""
     match request, response:
-        case PastAsk(), PastChanges() if request.nonce == response.nonce:
+        case PastAsk(), PastChanges():
             is_stuck = response.epoch == request.epoch and response.upto <= request.after
             return not (is_stuck and response.quarters)
-        case PastWant(), PastPage() if request.nonce == response.nonce:
+        case PastWant(), PastPage():
             quarters = [part.quarter for part in response.parts]
             asked = [want.quarter for want in request.wants[: len(quarters)]]
             return quarters == asked and _remaining(request.wants, response.parts) != request.wants
-        case PastTotalsAsk(), PastTotals() if request.nonce == response.nonce:
+        case PastTotalsAsk(), PastTotals():
             after, rows = request.query.after, response.page.rows
             return not (after and rows and rows[-1][:2] <= after)
         case _:

@@ -16,6 +16,7 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.journal_sync.sync_context import RETRY_MS, SyncContext, as_shared
+from parkingd.protocol.members import Member
 from parkingd.protocol.values.limits import FRAME_BYTES_MAX
 from parkingd.protocol.values.lines import DENIAL_SUMMARY, LOCAL, Occurrence
 from parkingd.protocol.wire.codec import fits
@@ -52,13 +53,14 @@ class DenialPush:
             self._pending += map(self._sync.erased().without, map(as_shared, pushed))
             self.tick(now)
 
-    def on_ack(self, ack: PastAck, now: Now) -> None:
+    def _on_ack(self, member: Member, ack: PastAck, now: Now) -> None:
         """Drop the lines that a member has acknowledged, and push the next ones."""
-        if self._sent is not None and ack.nonce == self._sent.nonce:
-            for _ in self._sent.lines:
-                self._pending.popleft()
-            self._sent = None
-            self.tick(now)
+        assert self._sent is not None
+        self._shared.questions.close(ack.nonce)
+        for _ in self._sent.lines:
+            self._pending.popleft()
+        self._sent = None
+        self.tick(now)
 
     @property
     def has_only_copy(self) -> bool:
@@ -71,6 +73,7 @@ class DenialPush:
         shared = self._shared
         if self._pending and self._erasure_stamp is not shared.replica.state.stays.erasure_stamp:
             # A plate was erased, or the node has discarded its state.
+            shared.questions.close_all(PastAck)
             self._erasure_stamp, self._sent = shared.replica.state.stays.erasure_stamp, None
             kept = filter(self._sync.has_event_of, self._pending)
             self._pending = deque(map(self._sync.erased().without, kept))
@@ -79,9 +82,12 @@ class DenialPush:
         receivers = self._sync.neighbours()
         if self._sent is None:
             receivers = self._sync.sources()  # The office of every node shows a denial at once.
-            self._sent = PastPush(shared.next_nonce(), tuple(islice(self._pending, PUSH_LINES_MAX)))
+            self._sent = PastPush(
+                shared.questions.next_nonce(), tuple(islice(self._pending, PUSH_LINES_MAX))
+            )
             while not fits(self._sent, FRAME_BYTES_MAX):
                 self._sent = self._sent._replace(lines=self._sent.lines[:-1])
+            shared.questions.expect(self._sent.nonce, PastAck, self._on_ack)
         elif now.mono_ms - self._sent_ms < retry_ms:
             return
         self._sent_ms = now.mono_ms

@@ -1,11 +1,11 @@
-"""Routes the messages and the store's answers to the parts of the exchange."""
+"""Creates the parts that exchange journal lines and counts with the members."""
 
 from collections.abc import Callable, Iterable
 
 from parkingd.core.events.kinds import Event
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.history.journal_sync.pull import JournalPull, Response
+from parkingd.protocol.history.journal_sync.pull import JournalPull
 from parkingd.protocol.history.journal_sync.push import DenialPush
 from parkingd.protocol.history.journal_sync.repeats import Repeats
 from parkingd.protocol.history.journal_sync.serving import JournalServer, Request
@@ -13,10 +13,6 @@ from parkingd.protocol.history.journal_sync.sync_context import SyncContext, as_
 from parkingd.protocol.members import Member
 from parkingd.protocol.wire.messages import (
     Address,
-    PastAck,
-    PastChanges,
-    PastPage,
-    PastTotals,
     Route,
 )
 
@@ -44,19 +40,11 @@ class JournalSync:
         self._serving = JournalServer(shared, sync, lambda: bool(self.pull.unread()))
 
     def receive(
-        self,
-        member: Member,
-        link: Address | Route | None,
-        message: Request | Response | PastAck,
-        now: Now,
+        self, member: Member, link: Address | Route | None, request: Request, now: Now
     ) -> None:
-        """Handle a message from a member of this lot."""
-        if isinstance(message, PastChanges | PastPage | PastTotals):
-            self.pull.receive(member, message, now)
-        elif isinstance(message, PastAck):
-            self.push.on_ack(message, now)
-        elif link is not None:
-            self._serving.receive(member.name, link, message, now)
+        """Handle a request of a member of this lot."""
+        if link is not None:
+            self._serving.receive(member.name, link, request, now)
 
     def store_as_copies(self, events: Iterable[Event], now: Now) -> None:
         """Store the lines of these applied events in the combined journal, and publish none."""
@@ -69,8 +57,3 @@ class JournalSync:
         the start."""
         self._serving.epoch += 1
         self.pull.restart(now)
-
-    def tick(self, now: Now) -> None:
-        """Advance the copying and the push. Call this about once a second."""
-        self.pull.tick(now)
-        self.push.tick(now)

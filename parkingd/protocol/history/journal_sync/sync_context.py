@@ -84,7 +84,7 @@ class SyncContext:
 
     def query(self, query: PastQuery, on_answer: OnAnswer) -> None:
         """Send a query to the store. ``on_answer`` gets the result."""
-        number = self._shared.next_nonce()
+        number = self._shared.questions.next_nonce()
         self._jobs[number] = on_answer
         if isinstance(query, TakePage):
             self._pages.add(number)
