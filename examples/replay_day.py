@@ -30,7 +30,7 @@ from typing import Any, Final, NamedTuple
 
 from lane_computers import LaneComputers
 
-from parkingd.cli.demo.car_park_day import Movement, Step, read_day, steps_of
+from parkingd.cli.demo.car_park_day import DayStep, Movement, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.nodes import NAMES, flags_of
 from parkingd.testing import LocalCluster, Unexpected, run_script
@@ -67,15 +67,15 @@ class Hour(NamedTuple):
 
     end: int
     """The hour of the day at which this hour ends: 0 to 24, UTC."""
-    steps: tuple[Step, ...]
+    steps: tuple[DayStep, ...]
     operator: int
     """The last occupancy that the operator reported by the end of this hour."""
 
 
-def hours_of(steps: Sequence[Step]) -> list[Hour]:
+def hours_of(steps: Sequence[DayStep]) -> list[Hour]:
     """Group the steps into hour 0 and the 24 hours of the day. A reading that is only seconds after
     a full hour counts for the hour before."""
-    by_end: dict[int, list[Step]] = {}
+    by_end: dict[int, list[DayStep]] = {}
     for step in steps:
         at = step.reading.at
         minute = at.hour * 60 + round(at.minute + at.second / 60)
@@ -203,7 +203,7 @@ class Replay:
                 self._compare_replicas()
                 self._remark(f"{VICTIM} is started again and has caught up after {took_s:.1f} s")
 
-    def _play(self, step: Step, hour: Hour) -> None:
+    def _play(self, step: DayStep, hour: Hour) -> None:
         for movement in step.movements:
             (self._inside.add if movement.enters else self._inside.remove)(movement.plate)
         if hour.end == 0:
@@ -236,7 +236,7 @@ class Replay:
                 f" the lot says overbooked by {over}"
             )
 
-    def _open(self, step: Step) -> None:
+    def _open(self, step: DayStep) -> None:
         """Import the cars that are inside at midnight, as a new installation would."""
         self._nodes.import_cars(step.movements)
 

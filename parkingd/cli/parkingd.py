@@ -26,7 +26,7 @@ from parkingd import __version__
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags, parse_flags, start_flags
 from parkingd.cli.text.confirmation import declines
 from parkingd.cli.text.error_text import message
-from parkingd.cli.text.flag_parser import Entry, HelpPage, Section, as_text
+from parkingd.cli.text.flag_parser import HelpEntry, HelpPage, Section, as_text
 from parkingd.cli.text.logs import configure_logging, log_only_json, print_fatal
 from parkingd.cli.text.queued_output import queued_output
 from parkingd.cli.text.streams import replace_closed_streams
@@ -181,7 +181,7 @@ def _check(config: Config) -> int:
 def help_page() -> HelpPage:
     """The help of `parkingd --help`."""
     page = daemon_parser().page()
-    statuses = tuple(Entry(status, meaning) for status, meaning in EXIT_STATUS)
+    statuses = tuple(HelpEntry(status, meaning) for status, meaning in EXIT_STATUS)
     return page._replace(sections=(*page.sections, Section("Exit status", statuses)))
 
 

@@ -102,10 +102,12 @@ class AsyncCarPark(Requests):
         for threads in (self._cars, self._waiting, self._others):
             threads.shutdown(wait=False)
 
-    def _begin(self, method: str) -> _Call:
+    def _begin(self, method: str) -> _AwaitedCall:
         """The context of a new call of this method."""
         threads = self._waiting if method in _WAITING else self._others
-        return _Call(self._connections, self._timeout_s, self._cars if method in _CARS else threads)
+        return _AwaitedCall(
+            self._connections, self._timeout_s, self._cars if method in _CARS else threads
+        )
 
     log = _iterated(CarPark.log)
     past = _iterated(CarPark.past)
@@ -117,7 +119,7 @@ for _name, _method in vars(Requests).items():
         setattr(AsyncCarPark, _name, _awaited(_method))
 
 
-class _Call:
+class _AwaitedCall:
     """One call. Cancelling its task also cancels the wait in its worker thread."""
 
     def __init__(
@@ -128,7 +130,7 @@ class _Call:
         self._is_over = threading.Event()
         self.car_park = CarPark(connections, timeout_s, lambda: not self._is_over.is_set())
 
-    def __enter__(self) -> _Call:
+    def __enter__(self) -> _AwaitedCall:
         return self
 
     def __exit__(

@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final
 
-from parkingd.client.control.choice import Choice
+from parkingd.client.control.choice import NodeChoice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -66,7 +66,7 @@ their next retry counts as a first attempt."""
 class Connections:
     """A pool of connections to one endpoint."""
 
-    def __init__(self, endpoint: Endpoint, choice: Choice | None = None) -> None:
+    def __init__(self, endpoint: Endpoint, choice: NodeChoice | None = None) -> None:
         self.choice = choice
         """Set if the daemon was chosen among several."""
         self._endpoint = endpoint

@@ -11,11 +11,11 @@ from typing import Final
 
 from parkingd.client.answers import Event
 from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
-from parkingd.client.control.choice import Choice
+from parkingd.client.control.choice import NodeChoice
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
 from parkingd.client.operations.event_stream import follow, with_missed
-from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
+from parkingd.client.operations.journal_pages import JournalPage, JournalPages, Selection
 from parkingd.client.records import answer_of
 from parkingd.errors import LocalError
 from parkingd.formats.documents.document_values import Document
@@ -41,7 +41,7 @@ class Events(Iterator[Event]):
         return next(self._pages, None)
 
 
-class _Reader:
+class _PoolReader:
     """Adapts the connection pool to the interface that `JournalPages` needs."""
 
     def __init__(
@@ -51,7 +51,7 @@ class _Reader:
         self._connections = connections
         self._is_wanted = is_wanted
         self._client: ControlClient | None = None
-        self._successor: Choice | None = None
+        self._successor: NodeChoice | None = None
         """The local node to which the reader has moved on. The pool stays with the first one."""
 
     def connect(self) -> ControlClient:
@@ -103,7 +103,7 @@ def past_events(
     limit: int | None,
 ) -> Events:
     """The journal's events, oldest first, or its ``limit`` newest. Raises Refused or NoAnswer."""
-    reader = _Reader(connections, timeout_s, is_wanted)
+    reader = _PoolReader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen)
     end = _end(reader, journal)
     pages = journal.pages(0, end) if limit is None else journal.newest(limit, end)
@@ -119,7 +119,7 @@ def coming_events(
     reconnect_s: float,
 ) -> Events:
     """The events after ``after``, or new events, indefinitely. Raises Refused or NoAnswer."""
-    reader = _Reader(connections, timeout_s, is_wanted)
+    reader = _PoolReader(connections, timeout_s, is_wanted)
     journal = JournalPages(reader, chosen)
     if after is None:
         start = _end(reader, journal).end
@@ -141,7 +141,7 @@ def shared_events(pages: Iterator[list[Document]]) -> Events:
     return Events(map(events_of, chain([next(pages)], pages)))
 
 
-def _end(reader: _Reader, journal: JournalPages) -> Page:
+def _end(reader: _PoolReader, journal: JournalPages) -> JournalPage:
     try:
         end = journal.end()
         reader.release()
@@ -157,7 +157,7 @@ def _end(reader: _Reader, journal: JournalPages) -> Page:
 
 
 def _events_of(
-    reader: _Reader, pages: Iterable[list[Document]], after: int | str | None
+    reader: _PoolReader, pages: Iterable[list[Document]], after: int | str | None
 ) -> Iterator[list[Event]]:
     """The events of each page, until the pages end or the reader is closed."""
     try:

@@ -16,7 +16,12 @@ from parkingd.config.options import DEFAULT, OPTIONS, suggestion
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.addresses import LOOPBACK, dialable, is_ip_address, valid_name
 from parkingd.peers.etcd.access import EtcdAddress
-from parkingd.peers.secrets.invitation import MARK, TEXT_BYTES_MAX, Invitation, read_invitation
+from parkingd.peers.secrets.invitation import (
+    MARK,
+    TEXT_BYTES_MAX,
+    InvitationContent,
+    read_invitation,
+)
 from parkingd.peers.secrets.masking import masked
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 from parkingd.protocol.wire.messages import Address, host_and_port
@@ -188,7 +193,7 @@ class Settings:
             )
         return chosen
 
-    def invitation(self, key: str) -> Invitation | None:
+    def invitation(self, key: str) -> InvitationContent | None:
         """An invitation: the text itself, a file, or ``-`` for standard input."""
         text = self.text(key)
         if text is None:

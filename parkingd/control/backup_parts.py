@@ -13,7 +13,7 @@ from collections.abc import Callable
 from queue import Empty, SimpleQueue
 from typing import BinaryIO, Final
 
-from parkingd.carpark.api.commands import Backup
+from parkingd.carpark.api.commands import MakeBackup
 from parkingd.carpark.api.document_shapes import BackupPart
 from parkingd.control.server import ControlServer
 from parkingd.errors import StorageError
@@ -36,7 +36,7 @@ class BackupParts:
         self._requests: dict[str, SimpleQueue[tuple[int, int]]] = {}
         """The handles and offsets that wait for each copy."""
 
-    def serve(self, handle: int, verb: Backup) -> None:
+    def serve(self, handle: int, verb: MakeBackup) -> None:
         """Reply with the requested part. Does not block."""
         copy = verb.copy
         if copy is None:

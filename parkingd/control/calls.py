@@ -34,7 +34,7 @@ from parkingd.client.operations.conventions import LONGER_TIMEOUTS_S
 from parkingd.control.server import Caller, ControlServer
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.system.clock import boot_ms
@@ -46,7 +46,7 @@ CLIENT_WATCH_S: Final = 0.05
 """The interval at which a pending call checks that its client still waits."""
 
 
-class Arrival(NamedTuple):
+class RequestArrival(NamedTuple):
     """The arrival of a request whose client has an unknown deadline."""
 
     at_ms: int
@@ -76,18 +76,18 @@ class NodeCalls:
         self,
         verb: str,
         args: dict[str, Any],
-        arrival: Arrival | None = None,
+        arrival: RequestArrival | None = None,
         timeout_s: float | None = None,
     ) -> Document:
         """Send a request to the node, and return its complete reply. A write without a request id
         gets a random one. Without ``arrival``, the timeout is also the client's deadline. Without
         ``timeout_s``, the verb's default applies."""
-        pages: asyncio.Queue[Reply | Error] = asyncio.Queue()
+        pages: asyncio.Queue[ReplyPage | Error] = asyncio.Queue()
         call = _Call(self.server, pages.put_nowait, arrival)
         items: list[Document] = []
         try:
             call.start(verb, self._completed(verb, args), timeout_s)
-            while isinstance(page := await pages.get(), Reply):
+            while isinstance(page := await pages.get(), ReplyPage):
                 items += items_of(page)
                 if page.last:
                     return document_of(page, items)
@@ -95,15 +95,15 @@ class NodeCalls:
         finally:
             call.abandon()
 
-    async def pages(self, request: Request, arrival: Arrival) -> list[Reply]:
+    async def pages(self, request: ControlRequest, arrival: RequestArrival) -> list[ReplyPage]:
         """Send a request that has its own id and times, and return the pages of its reply."""
-        arrived: asyncio.Queue[Reply | Error] = asyncio.Queue()
+        arrived: asyncio.Queue[ReplyPage | Error] = asyncio.Queue()
         call = _Call(self.server, arrived.put_nowait, arrival)
-        pages: list[Reply] = []
+        pages: list[ReplyPage] = []
         request = request._replace(args=self._completed(request.verb, request.args))
         try:
             call.submit(request, request.deadline_ms / 1_000 + GRACE_S)
-            while isinstance(page := await arrived.get(), Reply):
+            while isinstance(page := await arrived.get(), ReplyPage):
                 pages.append(page)
                 if page.last:
                     return pages
@@ -115,14 +115,14 @@ class NodeCalls:
         self,
         verb: str,
         args: dict[str, Any],
-        arrival: Arrival | None = None,
+        arrival: RequestArrival | None = None,
         timeout_s: float | None = None,
         take_items: TakeItems | None = None,
     ) -> Document:
         """Send a request from another thread, and block until its reply is complete. That thread
         converts the rows, so a long list does not occupy the event loop. ``take_items``: see
         `ControlClient.call`."""
-        pages: SimpleQueue[Reply | Error] = SimpleQueue()
+        pages: SimpleQueue[ReplyPage | Error] = SimpleQueue()
         call = _Call(self.server, pages.put, arrival)
         items: list[Document] = []
         args = self._completed(verb, args)
@@ -159,7 +159,10 @@ class _Call:
     """One request. Its methods run on the event loop. ``put`` gets its pages, or an Error."""
 
     def __init__(
-        self, server: ControlServer, put: Callable[[Reply | Error], None], arrival: Arrival | None
+        self,
+        server: ControlServer,
+        put: Callable[[ReplyPage | Error], None],
+        arrival: RequestArrival | None,
     ) -> None:
         self._server = server
         self._put = put
@@ -178,16 +181,16 @@ class _Call:
             timeout_s += GRACE_S
         now_ms = boot_ms()
         deadline_ms = int(daemon_s(timeout_s) * 1_000)
-        first_ms, has_left = arrival or Arrival(now_ms)
+        first_ms, has_left = arrival or RequestArrival(now_ms)
         if arrival is None:
             until_ms = now_ms + deadline_ms
         elif has_left():
             until_ms = now_ms
         else:
             until_ms = None
-        self.submit(Request(0, verb, args, deadline_ms, until_ms, first_ms), timeout_s)
+        self.submit(ControlRequest(0, verb, args, deadline_ms, until_ms, first_ms), timeout_s)
 
-    def submit(self, request: Request, timeout_s: float) -> None:
+    def submit(self, request: ControlRequest, timeout_s: float) -> None:
         """Submit the request as it is."""
         server = self._server
         if server.is_closed:
@@ -198,7 +201,7 @@ class _Call:
         except UsageError as error:
             self._put(usage_error(error))
             return
-        self._caller = Caller(self._take, (self._arrival or Arrival(0)).has_client_left)
+        self._caller = Caller(self._take, (self._arrival or RequestArrival(0)).has_client_left)
         server.submit(self._caller, frame)
         if self._caller is not None:
             self._watch(server.loop.time() + timeout_s)
@@ -208,7 +211,7 @@ class _Call:
         if caller := self._end():
             self._server.abandon(caller)
 
-    def _take(self, page: Reply) -> None:
+    def _take(self, page: ReplyPage) -> None:
         if self._caller is not None:
             self._put(error_in(page) if page.kind == "Error" else page)
         if page.last:

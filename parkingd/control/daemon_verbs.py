@@ -10,19 +10,19 @@ from typing import assert_never
 from parkingd import __version__
 from parkingd.carpark.api import document_shapes as shapes
 from parkingd.carpark.api.commands import (
-    Backup,
     Direct,
     Invite,
     Isolate,
-    Join,
+    JoinAddress,
+    MakeBackup,
     ReadCounts,
     ReadGroupReport,
     ReadJournal,
     ReadMachine,
     ReadOffice,
+    ReadVersion,
     SearchPlates,
     TryCamera,
-    Version,
 )
 from parkingd.control.backup_parts import BackupParts
 from parkingd.control.group_report import serve_group_report
@@ -33,7 +33,7 @@ from parkingd.errors import StorageError
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.trial import trial
 from parkingd.peers.discovery.search import JOINED_MAX, Search
-from parkingd.peers.secrets.invitation import Invitation
+from parkingd.peers.secrets.invitation import InvitationContent
 from parkingd.protocol.api.facts import ActionTaken, Fact
 from parkingd.protocol.api.outcome import ErrorCode, Failure
 from parkingd.protocol.values.past import ReadPast
@@ -57,7 +57,7 @@ class DaemonVerbs:
         past: PastReader,
         office: OfficeVerbs,
         store: CurrentStore,
-        invite: Callable[[int], Invitation],
+        invite: Callable[[int], InvitationContent],
         search: Search,
         isolation: IsolationSwitch,
         cameras: Mapping[str, CameraReader],
@@ -82,14 +82,14 @@ class DaemonVerbs:
     def ask(self, handle: int, verb: Direct) -> None:  # noqa: C901 - one arm per verb
         """Handle a request. The reply is sent at once, or when the disk I/O completes."""
         match verb:
-            case Version():
+            case ReadVersion():
                 self._control.reply(handle, shapes.Version(__version__, WIRE_VERSION))
             case ReadMachine():
                 self._control.reply(handle, self._machine())
             case Invite(valid_s=valid_s):
                 self._observe(ActionTaken("invite", verb.by))
                 self._reply_invitation(handle, self._invite(valid_s))
-            case Join(host=host, port=port):
+            case JoinAddress(host=host, port=port):
                 self._observe(ActionTaken("join", verb.by))
                 self._join(handle, Address(host, port))
             case Isolate(duration_s=duration_s):
@@ -108,12 +108,12 @@ class DaemonVerbs:
                 self._office.overview(handle)
             case SearchPlates():
                 self._office.search(handle, verb)
-            case Backup():
+            case MakeBackup():
                 self._back_up(handle, verb)
             case _:
                 assert_never(verb)
 
-    def _reply_invitation(self, handle: int, invitation: Invitation) -> None:
+    def _reply_invitation(self, handle: int, invitation: InvitationContent) -> None:
         addresses, until_ms = tuple(map(str, invitation.addresses)), invitation.until_s * 1_000
         answer = shapes.Invitation(str(invitation), invitation.cluster, addresses, until_ms)
         self._control.reply(handle, answer)
@@ -138,7 +138,7 @@ class DaemonVerbs:
             return
         self._control.reply(handle, trial(readers[verb.name], verb.message, wall_ms() / 1_000))
 
-    def _back_up(self, handle: int, verb: Backup) -> None:
+    def _back_up(self, handle: int, verb: MakeBackup) -> None:
         if (path := verb.path) is None:
             self._backup_parts.serve(handle, verb)
         else:

@@ -32,7 +32,7 @@ TOTAL_BYTES_MAX: Final = 3 * 1024 * 1024
 
 
 @runtime_checkable
-class Passage(Protocol):
+class GateAnswer(Protocol):
     """An answer about a car at a gate: a `Decision`, an `Entry` or an `Exit`."""
 
     @property
@@ -127,7 +127,7 @@ class Pictures:
         cars = [
             (reading.args, reply)
             for reading, reply in zip(readings, replies, strict=False)
-            if isinstance(reading, Car) and isinstance(reply, Passage)
+            if isinstance(reading, Car) and isinstance(reply, GateAnswer)
         ]
         plates = [reply.plate for args, reply in cars if not args.get("is_beside")]
         has_all_plates = bool(plates) and len(plates) == len(readings)

@@ -24,7 +24,7 @@ from parkingd.system.clock import read_now
 from parkingd.system.pace import REST_S_MAX, Pace
 from parkingd.system.sdnotify import ServiceManager
 from parkingd.system.time_zones import use_zone
-from parkingd.web.ops.tally import Tally
+from parkingd.web.ops.tally import ActivityTally
 
 
 class NodeDriver:
@@ -41,7 +41,7 @@ class NodeDriver:
         self._store = store
         self._manager = manager
         self._shutdown = shutdown
-        self._tally: Tally | None = None
+        self._tally: ActivityTally | None = None
         self._is_pump_scheduled = False
         self._batch_timer: asyncio.TimerHandle | None = None
         """The timer that ends the batching of events from other nodes."""
@@ -58,7 +58,7 @@ class NodeDriver:
         control: ControlServer,
         access: AccessFeed,
         devices: DeviceFeed,
-        tally: Tally | None,
+        tally: ActivityTally | None,
     ) -> None:
         """Start serving. The arguments are the adapters that need an existing node."""
         self._executor = executor

@@ -30,7 +30,7 @@ from parkingd.system.sdnotify import ServiceManager, status_line
 
 if TYPE_CHECKING:
     from parkingd.peers.etcd.client import Etcd
-    from parkingd.web.ops.tally import Tally
+    from parkingd.web.ops.tally import ActivityTally
 
 Show = Callable[[Sequence[Occurrence]], None]
 
@@ -49,7 +49,7 @@ class EffectExecutor:
         journal: JournalReader,
         erasures: ErasureRequests,
         manager: ServiceManager,
-        tally: Tally | None,
+        tally: ActivityTally | None,
         etcd: Etcd | None,
         order: Callable[[DeviceOrder], None],
         notify: Callable[[Notify], None],

@@ -17,7 +17,7 @@ from typing import Final
 
 from parkingd.config import Config
 from parkingd.core.lot.levels import LEVEL_MIN, PREVIOUS_RELEASE
-from parkingd.daemon.assembly import Endpoint, make_sources, wire_cluster_name
+from parkingd.daemon.assembly import OwnEndpoint, make_sources, wire_cluster_name
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.addresses import own_network
 from parkingd.peers.discovery.search import Search
@@ -95,7 +95,7 @@ async def _searching(
     search = Search(on_fact)
     sources = make_sources(
         config,
-        Endpoint(network.addresses, port=0, pub_port=0, replica=0, incarnation=0, keys=keys),
+        OwnEndpoint(network.addresses, port=0, pub_port=0, replica=0, incarnation=0, keys=keys),
         network=lambda: network,
         is_alone=lambda: True,
         needs_discovery=lambda: True,

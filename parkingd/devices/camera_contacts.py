@@ -10,7 +10,13 @@ from parkingd.client.errors import Error
 from parkingd.client.records import answer_of
 from parkingd.core.remarks import code_of
 from parkingd.formats.cameras.reader import CameraReader
-from parkingd.formats.cameras.readings import OTHER_FORMAT, Car, Heartbeat, PassedOver, Reading
+from parkingd.formats.cameras.readings import (
+    OTHER_FORMAT,
+    CameraHeartbeat,
+    Car,
+    PassedOver,
+    Reading,
+)
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import CAMERA, IGNORED, Cause
 from parkingd.protocol.api.facts import Content, DeviceContact
@@ -62,7 +68,7 @@ def contact_of(
         plate = "" if isinstance(answer, Change) else answer.plate
         contact = contact._replace(ignored=_ignored(answer))
         return contact._replace(content=Content.CAR, plate=plate, detail=reading.warning)
-    if isinstance(reading, Heartbeat):
+    if isinstance(reading, CameraHeartbeat):
         return contact._replace(content=Content.HEARTBEAT)
     is_filtered = "only" in camera.given and not camera.format.is_loop
     content = Content.FILTERED if is_filtered else Content.OTHER

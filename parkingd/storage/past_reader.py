@@ -18,7 +18,7 @@ from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
 from parkingd.protocol.values.lines import LineFilter, Occurrence
 from parkingd.protocol.values.past import PastAnswer, PastSlice, ReadGroupUsage, ReadPast
 from parkingd.storage.current_store import CurrentStore
-from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.counts_table import PeriodCounts
 from parkingd.storage.history.journal import ReplySink, line_document
 from parkingd.system.request_errors import fail_request
 
@@ -132,7 +132,7 @@ def _failure(error: StorageError) -> Failure:
     return Failure(ErrorCode.STORAGE_FAILED, str(error), error.hint)
 
 
-def _counts(found: Counts) -> shapes.Counts:
+def _counts(found: PeriodCounts) -> shapes.Counts:
     return shapes.Counts(found.known_ms, found.next_ms, found.gates, found.lot, found.expired_ms)
 
 

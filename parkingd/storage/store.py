@@ -61,7 +61,7 @@ from parkingd.storage.disk.failures import PROGRAMMING_ERRORS, is_damage
 from parkingd.storage.disk.files import replace_damaged
 from parkingd.storage.disk.latency import HANG_S, DiskLatency
 from parkingd.storage.history.counter import Steps
-from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.counts_table import PeriodCounts
 from parkingd.storage.history.history import History
 from parkingd.storage.history.journal_table import LineQuery, LineSlice
 from parkingd.storage.history.retention import settle_days
@@ -90,7 +90,7 @@ _ERASE: Final = "erase the plate from the journal"
 
 
 type OnFact = Callable[[Fact], None]
-type OnCounts = Callable[[Counts | StorageError], None]
+type OnCounts = Callable[[PeriodCounts | StorageError], None]
 type OnPast = Callable[[PastAnswer | StorageError], None]
 type OnErased = Callable[[StorageError | None], None]
 type OnLines = Callable[[LineSlice | StorageError], None]

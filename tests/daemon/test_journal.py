@@ -9,7 +9,7 @@ import pytest
 
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
-from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.control.control_wire import ReplyPage
 from tests.support.harness import Cluster
 from tests.support.outcomes import outcome
 from tests.support.polling import TIMEOUT_S, until
@@ -21,7 +21,7 @@ def read(client: ControlClient, **asked: Any) -> dict[str, Any]:
     return client.call("journal", asked, TIMEOUT_S)
 
 
-def page(client: ControlClient, id_: int) -> Reply:
+def page(client: ControlClient, id_: int) -> ReplyPage:
     return client.page(id_, time.monotonic() + TIMEOUT_S)
 
 

@@ -15,7 +15,7 @@ from parkingd.cli import ctl
 from parkingd.config import load_config
 from parkingd.daemon.preflight import check_config
 from parkingd.errors import ConfigError
-from parkingd.peers.secrets.invitation import Invitation
+from parkingd.peers.secrets.invitation import InvitationContent
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.pages import read_tables
@@ -74,7 +74,7 @@ def check(home: Path, text: str) -> list[str]:
         ('data_dir = "/proc/parkingd"', "cannot be used"),
         ('runtime_dir = "~/tokens"', "runtime directory"),
         (f'runtime_dir = "/{"x" * 99}"', "limit is 100"),
-        (f'join = "{Invitation("default", (), COOKIE, 1)}"', "expired"),
+        (f'join = "{InvitationContent("default", (), COOKIE, 1)}"', "expired"),
     ],
     ids=range(19),
 )
@@ -91,8 +91,11 @@ def test_a_configuration_that_cannot_work_is_refused(home: Path, text: str, reas
         (API + camera(direction="event.way"), None),
         (API + camera(direction="entry") + 'directions = { 1 = "in" }', None),
         ('host = "127.0.0.2"\nport = 9744\nops = 9744', None),
-        (f'cookie = "{COOKIE}"\njoin = "{Invitation("default", (), COOKIE, 1)}"', None),
-        (f'cookie_file = "~/new"\njoin = "{Invitation("default", (), COOKIE, 2**40)}"', None),
+        (f'cookie = "{COOKIE}"\njoin = "{InvitationContent("default", (), COOKIE, 1)}"', None),
+        (
+            f'cookie_file = "~/new"\njoin = "{InvitationContent("default", (), COOKIE, 2**40)}"',
+            None,
+        ),
         (API + 'peers = ["a:1"]\n' + camera(7), "must have a gate 7"),
         (API.replace("0.0.0.0:", "") + camera(), "only a program on this machine"),
         (API + camera('"north"'), "gate = 'north' is taken for the name of a field"),

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import zmq
 
-from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
+from parkingd.formats.control.control_wire import ControlRequest, decode_reply, encode_request
 from parkingd.system.clock import boot_ms
 from tests.support.harness import Cluster, Daemon, agree, ctl_plain
 from tests.support.polling import until
@@ -291,10 +291,10 @@ def test_a_resumed_node_does_not_repeat_an_exit_after_the_car_has_come_back(
     until_ms, first_ms = boot_ms() + 1_500, boot_ms()
     with zmq.Context() as context, context.socket(zmq.DEALER) as lane:
         lane.connect(f"ipc://{gary.control}")
-        lane.send(encode_request(Request(1, "lot", {}, 5_000)))
+        lane.send(encode_request(ControlRequest(1, "lot", {}, 5_000)))
         assert decode_reply(lane.recv()).kind == "Lot"
         gary.process.send_signal(signal.SIGSTOP)
-        lane.send(encode_request(Request(2, "exit", args, 1_500, until_ms, first_ms)))
+        lane.send(encode_request(ControlRequest(2, "exit", args, 1_500, until_ms, first_ms)))
         diane.until_status(lambda status: status["members"]["dead"] == 1, "dead member")
         diane.read("exit", "BACK1", 1, "--request-id", "01" * 16)
         diane.read("track", "BACK1", 1)

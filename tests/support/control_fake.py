@@ -12,7 +12,6 @@ from parkingd.carpark.api import notify_commands as notify
 from parkingd.carpark.api.commands import (
     ApplyDevices,
     AskToEnter,
-    Backup,
     CheckDevice,
     Command,
     Correct,
@@ -28,6 +27,7 @@ from parkingd.carpark.api.commands import (
     LetIn,
     ListPlate,
     ListPlates,
+    MakeBackup,
     MoveTicket,
     NameGate,
     PulseGate,
@@ -46,6 +46,7 @@ from parkingd.carpark.api.commands import (
     ReadStatus,
     ReadUnmatched,
     ReadVehicles,
+    ReadVersion,
     RecordExit,
     Remove,
     SetGates,
@@ -59,7 +60,6 @@ from parkingd.carpark.api.commands import (
     UnblockPlate,
     UnlistExpired,
     UnlistPlate,
-    Version,
     WaitFor,
     Where,
 )
@@ -435,13 +435,13 @@ class RunningServer:
 
     def _on_direct(self, handle: int, direct: Direct) -> None:
         match direct:
-            case Version():
+            case ReadVersion():
                 self.server.reply(handle, shapes.Version("0.1", 1))
             case Isolate(duration_s=seconds):
                 self.server.reply(handle, Isolation(float(seconds) if seconds else None))
-            case Backup(path=None):
+            case MakeBackup(path=None):
                 self.server.reply(handle, shapes.BackupPart("1", bytes(4096), 4096))
-            case Backup(path=path):
+            case MakeBackup(path=path):
                 self.server.reply(handle, shapes.Backup(path, 4096))
 
     def serve_http(self, tokens: Tokens) -> str:

@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON, NOON_MS
 from tests.support.stand_in import StandIn
@@ -34,11 +34,11 @@ class JournalDaemon(StandIn):
         super().__init__(path)
 
     def begin(self) -> None:
-        self._waiting: list[tuple[bytes, Request, float]] = []
+        self._waiting: list[tuple[bytes, ControlRequest, float]] = []
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         if request.verb == "version":
-            self.send(link, Reply(request.id, True, "Version", "gary", NOON_MS, {}))
+            self.send(link, ReplyPage(request.id, True, "Version", "gary", NOON_MS, {}))
             return
         if request.verb == "past":
             self.send(link, self._past(request))
@@ -51,17 +51,17 @@ class JournalDaemon(StandIn):
             wait_s = self.asked[-1]["wait"]
             self._waiting.append((link, request, time.monotonic() + wait_s))
 
-    def _past(self, request: Request) -> Reply:
+    def _past(self, request: ControlRequest) -> ReplyPage:
         args: dict[Any, Any] = dict(request.args)
         body = {"items": self.copies[: args["limit"]], "next": None}
-        return Reply(request.id, True, "PastList", "gary", NOON_MS, body)
+        return ReplyPage(request.id, True, "PastList", "gary", NOON_MS, body)
 
     def turn(self) -> None:
         for link, request, until_s in self._waiting[:]:
             body = self._body(request.args)
             if body["items"] or time.monotonic() >= until_s:
                 self._waiting.remove((link, request, until_s))
-                self.send(link, Reply(request.id, True, "EventList", "gary", NOON_MS, body))
+                self.send(link, ReplyPage(request.id, True, "EventList", "gary", NOON_MS, body))
 
     def _body(self, args: dict[Any, Any]) -> dict[str, Any]:
         last = self.events[-1]["seq"] if self.events else 0

@@ -17,7 +17,7 @@ import pytest
 
 from parkingd.core.cars.tickets import PERSON, Ticket
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED, Listing
-from parkingd.core.events.terms import Booking
+from parkingd.core.events.terms import BookedPeriod
 from parkingd.core.plates.normalization import REGION_MARK, region_of, without_region
 from parkingd.formats.documents.document_values import entries_of, rfc3339
 from tests.sim.models.list_imports import Import, Importer
@@ -70,7 +70,7 @@ class Desk(Diary):
             source = fields.pop("source", PERSON if is_block else "")
             yield Ticket(is_block, end, group, from_ms=start, **fields)._replace(
                 zone="UTC" if {"days", "hours"} & fields.keys() else "",
-                booking=Booking(group, start, end) if "booking" in words else None,
+                booking=BookedPeriod(group, start, end) if "booking" in words else None,
                 block_source=source,
             )
 

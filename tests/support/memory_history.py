@@ -9,7 +9,7 @@ from parkingd.protocol.values.past import PastAnswer, PastQuery
 from parkingd.storage.history import journal_table
 from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.counts_table import (
-    Counts,
+    PeriodCounts,
 )
 from parkingd.storage.history.history import HISTORY_SCHEMA, History
 
@@ -65,7 +65,7 @@ class MemoryHistory(History):
         """Answer a query at once, without pauses between the steps."""
         return run_steps(self.answer(query))
 
-    def run_counts(self, since_ms: int) -> Counts:
+    def run_counts(self, since_ms: int) -> PeriodCounts:
         """Read the counts at once, without pauses between the steps."""
         return run_steps(self.counts(since_ms))
 

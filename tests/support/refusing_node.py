@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 from parkingd.control.calls import NodeCalls
-from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.control.control_wire import ReplyPage
 
 
 def refusing_node(take_frame=lambda _: None):
@@ -11,7 +11,9 @@ def refusing_node(take_frame=lambda _: None):
 
     def submit(caller, frame):
         take_frame(frame)
-        caller.take(Reply(0, True, "Error", "gary", 0, {"code": "overloaded", "reason": "busy"}))
+        caller.take(
+            ReplyPage(0, True, "Error", "gary", 0, {"code": "overloaded", "reason": "busy"})
+        )
 
     loop = SimpleNamespace(call_soon_threadsafe=lambda work, *args: work(*args))
     server = SimpleNamespace(node="gary", is_closed=False, submit=submit, loop=loop)

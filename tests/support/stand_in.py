@@ -6,8 +6,8 @@ from pathlib import Path
 import zmq
 
 from parkingd.formats.control.control_wire import (
-    Reply,
-    Request,
+    ControlRequest,
+    ReplyPage,
     decode_request_untrusted,
     encode_reply,
 )
@@ -42,14 +42,14 @@ class StandIn:
     def begin(self) -> None:
         """Called at each start, to reset the state that a restart loses."""
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         """Handle a request. ``link`` is the ZeroMQ identity of its client."""
         raise NotImplementedError
 
     def turn(self) -> None:
         """Called after each request and each poll timeout."""
 
-    def send(self, link: bytes, reply: Reply) -> None:
+    def send(self, link: bytes, reply: ReplyPage) -> None:
         self._socket.send_multipart([link, encode_reply(reply)])
 
     def _run(self) -> None:
@@ -62,6 +62,6 @@ class StandIn:
                 if self._socket.poll(POLL_MS):
                     link, frame = self._socket.recv_multipart()
                     request = decode_request_untrusted(frame)
-                    assert isinstance(request, Request)
+                    assert isinstance(request, ControlRequest)
                     self.asked_for(link, request)
                 self.turn()

@@ -14,7 +14,12 @@ from typing import Final, NamedTuple
 
 import zmq
 
-from parkingd.formats.control.control_wire import Reply, Request, decode_reply, encode_request
+from parkingd.formats.control.control_wire import (
+    ControlRequest,
+    ReplyPage,
+    decode_reply,
+    encode_request,
+)
 from tools.bench.cars import Row, ask, cars
 from tools.bench.figures import BenchError, Figure
 from tools.bench.gates import arrival, owned_by, until_shared
@@ -109,11 +114,13 @@ def _burst(run: int, *, is_own: bool) -> Burst:
     return Burst(max(map(len, record)), len(wrong), undecided, took_ms, +reasons)
 
 
-def _reason(reply: Reply) -> str:
+def _reason(reply: ReplyPage) -> str:
     return str(reply.body["reason"] if reply.kind == "Decision" else reply.body["code"])
 
 
-def _all_at_once(nodes: Sequence[Node], arrivals: Sequence[Car]) -> list[tuple[Car, Reply, float]]:
+def _all_at_once(
+    nodes: Sequence[Node], arrivals: Sequence[Car]
+) -> list[tuple[Car, ReplyPage, float]]:
     """Send all requests at once. Returns each reply with its latency in seconds."""
     context = zmq.Context()
     context.set(zmq.MAX_SOCKETS, 2 * len(arrivals))
@@ -125,7 +132,7 @@ def _all_at_once(nodes: Sequence[Node], arrivals: Sequence[Car]) -> list[tuple[C
             socket.connect(f"ipc://{nodes[car.node].control}")
             poller.register(socket, zmq.POLLIN)
             waiting[socket] = car
-        hello = encode_request(Request(1, "version", {}, ENTER_MS))
+        hello = encode_request(ControlRequest(1, "version", {}, ENTER_MS))
         for socket in waiting:
             socket.send(hello)
         for socket in waiting:
@@ -133,7 +140,7 @@ def _all_at_once(nodes: Sequence[Node], arrivals: Sequence[Car]) -> list[tuple[C
                 raise BenchError("a connection to a control socket was not accepted")
             socket.recv()
         requests = [
-            encode_request(Request(2, "enter", arrival(car.row, car.gate), ENTER_MS))
+            encode_request(ControlRequest(2, "enter", arrival(car.row, car.gate), ENTER_MS))
             for car in arrivals
         ]
         begun_s = time.monotonic()

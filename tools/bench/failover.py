@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
-from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.control.control_wire import ReplyPage
 from tests.support.harness import frozen
 from tests.support.outcomes import outcome
 from tools.bench.cars import cars
@@ -192,7 +192,7 @@ def _take_over(site: Site, victim: str, orphans: Sequence[int], begun: Moment) -
             reason = _refusal(answer)
             if reason is not None:
                 refused[reason] += 1
-            elif isinstance(answer, Reply):
+            elif isinstance(answer, ReplyPage):
                 waiting_s.append(answer.at_ms / 1000 - begun.wall_s)
     return Takeover(shown_s, admitted_s, tuple(waiting_s), refused)
 
@@ -203,12 +203,12 @@ def _send(site: Site, client: ControlClient, gates: Sequence[int]) -> None:
         client.send("enter", arrival(next(site.rows), gate), SERVED_S / 2)
 
 
-def _answers(client: ControlClient, count: int, until_s: float) -> list[Reply | Error]:
+def _answers(client: ControlClient, count: int, until_s: float) -> list[ReplyPage | Error]:
     """The replies to all requests on this connection, in the order of their arrival."""
     return [outcome(client.receive, until_s) for _ in range(count)]
 
 
-def _refusal(answer: Reply | Error) -> str | None:
+def _refusal(answer: ReplyPage | Error) -> str | None:
     """Why the car was not admitted; None if it was."""
     if isinstance(answer, Error):
         return answer.code

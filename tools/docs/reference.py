@@ -9,7 +9,7 @@ from itertools import groupby
 from parkingd.cli.grammar.commands import COMMANDS, GROUPS, overview_page, parser_of
 from parkingd.cli.grammar.flags import GLOBAL_FLAGS, PROGRAM
 from parkingd.cli.install.command import PARSERS
-from parkingd.cli.text.flag_parser import Entry, HelpPage, Table
+from parkingd.cli.text.flag_parser import HelpEntry, HelpPage, Table
 from parkingd.config.options import OPTIONS
 
 WIDTH = 120
@@ -54,11 +54,11 @@ def _link(name: str, page: HelpPage) -> str:
     return f"[{name}](#{anchor})"
 
 
-def _entries(page: HelpPage) -> list[Entry]:
+def _entries(page: HelpPage) -> list[HelpEntry]:
     return [entry for it in page.sections if it.title != GLOBAL_FLAGS for entry in it.entries]
 
 
-def _command(page: HelpPage, shared: Collection[Entry]) -> Iterator[str]:
+def _command(page: HelpPage, shared: Collection[HelpEntry]) -> Iterator[str]:
     yield f"### `{synopsis(page)}`"
     yield _prose(" ".join((page.summary, *(it.text for it in page.sections if it.text))))
     if examples := [it.command for it in page.examples if not _GENERAL_EXAMPLE.search(it.command)]:
@@ -86,7 +86,7 @@ def settings(table: Table) -> list[tuple[str, str, str, str]]:
     return rows
 
 
-def _list(entries: Iterable[Entry]) -> str:
+def _list(entries: Iterable[HelpEntry]) -> str:
     return "\n".join(
         item(f"`{flags}`: {_markdown(_NO_DEFAULT.sub('', text))}") for flags, text in entries
     )

@@ -9,7 +9,7 @@ from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.commands import VERBS
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control import control_wire
-from parkingd.formats.control.control_wire import BadRequest, Request
+from parkingd.formats.control.control_wire import ControlRequest, InvalidRequest
 from parkingd.formats.control.zmtp import CLIENT_HELLO, ZmtpSession, message
 from parkingd.protocol.api.event_types import EVENT_TYPES
 from tools.fuzz.target import Target, expanded, head_and_rest, in_pieces
@@ -39,7 +39,7 @@ def _zmtp_seeds() -> Iterator[bytes]:
 def parse_request(frame: bytes) -> None:
     """What the daemon does with a frame before the node sees it. Raises WireError."""
     request = control_wire.decode_request_untrusted(frame)
-    if not isinstance(request, BadRequest):
+    if not isinstance(request, InvalidRequest):
         with suppress(UsageError):
             parse_command(request.verb, request.args, request.first_ms)
 
@@ -74,9 +74,9 @@ def _example(argument: Argument) -> object:
 def _frame_seeds() -> Iterator[bytes]:
     for name, verb in VERBS.items():
         args = {argument.name: _example(argument) for argument in verb.arguments}
-        yield control_wire.encode_request(Request(1, name, args, 1_000, 2, 1))
+        yield control_wire.encode_request(ControlRequest(1, name, args, 1_000, 2, 1))
         needed = {it.name: args[it.name] for it in verb.arguments if it.is_required}
-        yield control_wire.encode_request(Request(1, name, needed, 1_000))
+        yield control_wire.encode_request(ControlRequest(1, name, needed, 1_000))
     yield control_wire.encode_reply((1, True, "Note", "gary", 1, {"code": "a"}, "UTC UTC0"))
 
 

@@ -22,7 +22,12 @@ from parkingd.carpark.api.reading_warnings import (
 )
 from parkingd.carpark.readings.car_events import passages
 from parkingd.carpark.readings.car_events.first_responses import kept_warnings
-from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
+from parkingd.carpark.readings.car_events.passages import (
+    PASSAGE_MS,
+    PassageMessage,
+    PassageStep,
+    Placed,
+)
 from parkingd.carpark.readings.rereads import Rereads
 from parkingd.carpark.readings.waiting_cars import (
     UNREADABLE_MS,
@@ -73,19 +78,21 @@ class RepeatedEnters:
             now_ms = shared.event_time_ms(now)
             placed = passages.place(
                 shared,
-                Message(car.command.passage, car.request, plate, car.command.gate, True, now_ms),
+                PassageMessage(
+                    car.command.passage, car.request, plate, car.command.gate, True, now_ms
+                ),
             )
             if isinstance(placed, Failure):
                 return placed
-            if placed.step is Step.WITHDRAW:
+            if placed.step is PassageStep.WITHDRAW:
                 self._waiting_cars.withdraw_leg(placed, now)
                 return shared.replica.drafts is None and self.identify(car, now)
             is_old = placed.leg is not None and now_ms - physical_ms(placed.leg.time) >= PASSAGE_MS
             if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
-                placed = Placed(placed.message, Step.RECORD, placed.next_id)
+                placed = Placed(placed.message, PassageStep.RECORD, placed.next_id)
             car.join_passage(placed)
         judged = car.key
-        if car.placed is None or car.placed.step is Step.RECORD:
+        if car.placed is None or car.placed.step is PassageStep.RECORD:
             is_reading = car.plate != NO_READING
             if (denied := self._just_denied(car, now)) is not None:
                 judged = denied
@@ -126,7 +133,7 @@ class RepeatedEnters:
         state, stay = self._shared.replica.state, car.own_stay
         if stay is None:
             hint = "this car has since backed out or left; a new arrival needs a new passage id"
-            is_ended = car.placed is not None and car.placed.step is Step.KEEP
+            is_ended = car.placed is not None and car.placed.step is PassageStep.KEEP
             return Refusal(Denial.PASSAGE_ENDED, hint) if is_ended else None
         now_ms = self._shared.clock.cluster_time_ms(now)
         before, _ = look_up(state, stay.plate, now_ms)
@@ -141,11 +148,11 @@ class RepeatedEnters:
         """Record a further reading of the waiting car. Returns the warnings."""
         stay, placed = car.own_stay, car.placed
         assert stay is not None
-        if placed is None or placed.step is Step.RECORD:
+        if placed is None or placed.step is PassageStep.RECORD:
             if is_denied:
                 return ()
             _, warnings = self._waiting_cars.read_again(stay, car.key, car.plate, car.entry_id, now)
-        elif placed.step is Step.CORRECT:
+        elif placed.step is PassageStep.CORRECT:
             warnings = (WARNING_READ_AGAIN, WARNING_CORRECTED)
             if self._shared.replica.state.stays.visible(car.key):
                 warnings += (WARNING_MISSED_EXIT,)

@@ -615,7 +615,7 @@ class Leave(Attributed):
     """Hand over the gates and stop the daemon."""
 
 
-class Backup(NamedTuple):
+class MakeBackup(NamedTuple):
     """Copy the database to this absolute path. Without one, return a part of a copy."""
 
     path: str | None
@@ -633,7 +633,7 @@ class Invite(Attributed):
 
 
 @frozen
-class Join(Attributed):
+class JoinAddress(Attributed):
     """Add this address to the candidates of discovery."""
 
     host: str
@@ -669,7 +669,7 @@ class ReadMachine(NamedTuple):
     """Read the disk, the certificates, the clock offsets and the backups of the node."""
 
 
-class Version(NamedTuple):
+class ReadVersion(NamedTuple):
     """Read the version of the daemon."""
 
 
@@ -760,10 +760,10 @@ Command = (
 )
 """What `Node.submit` takes."""
 Direct = (
-    Backup
+    MakeBackup
     | Invite
     | Isolate
-    | Join
+    | JoinAddress
     | ReadCounts
     | ReadGroupReport
     | ReadJournal
@@ -772,7 +772,7 @@ Direct = (
     | ReadPast
     | SearchPlates
     | TryCamera
-    | Version
+    | ReadVersion
 )
 """Performed by the daemon itself: they concern its disk and software, not the node."""
 
@@ -1257,7 +1257,7 @@ VERBS: Final = {verb.name: verb for verb in (
     # The node and its cluster.
     Verb("status", ReadStatus, "Show the health of this node and the car park", "Status", ROLES,
          needs_quorum=False),
-    Verb("version", Version, "The daemon's version", "Version", ROLES, needs_quorum=False),
+    Verb("version", ReadVersion, "The daemon's version", "Version", ROLES, needs_quorum=False),
     Verb("machine", ReadMachine, "The disk, certificates and backups, for `doctor`", "Machine", (),
          needs_quorum=False),
     Verb("members", ReadMembers, "List the nodes of the car park", "MemberList", _READERS,
@@ -1286,7 +1286,7 @@ VERBS: Final = {verb.name: verb for verb in (
          (required("valid_s", Number(1, INVITATION_S_MAX),
                    "The lifetime of the invitation in seconds"),),
          changes=True, needs_quorum=False),
-    Verb("join", Join, "Connect this node to another one, and merge their car parks",
+    Verb("join", JoinAddress, "Connect this node to another one, and merge their car parks",
          "Join", _OPERATORS,
          (required("host", nonempty_text(253), "A name or an IP address"),
           required("port", Number(1, PORT_MAX), "The port of that node, usually 7744")),
@@ -1300,7 +1300,7 @@ VERBS: Final = {verb.name: verb for verb in (
          changes=True, needs_quorum=False),
     Verb("leave", Leave, "Hand over the gates and stop the daemon", "Left", _OPERATORS,
          changes=True, needs_quorum=False, names_node=True),
-    Verb("backup", Backup, "Copy this node's database while it runs", "Backup", (),
+    Verb("backup", MakeBackup, "Copy this node's database while it runs", "Backup", (),
          (Argument("path", types.ABSOLUTE_PATH), Argument("copy", nonempty_text(NAME_LENGTH_MAX)),
           Argument("offset", Number(0, 2**53), default=0)), changes=True, needs_quorum=False),
 )}  # fmt: skip

@@ -12,7 +12,7 @@ from typing import Final
 
 from parkingd.carpark.device_status.alarm_registers import tag
 from parkingd.carpark.device_status.contacts import RECURRING
-from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange
+from parkingd.carpark.device_status.exchange import GRACE_MS, NodeReport, ReportExchange
 from parkingd.carpark.device_status.machines import Machines
 from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.carpark.device_status.quality import UNMATCHED, UNREADABLE
@@ -42,7 +42,7 @@ class CameraWarnings:
         self._shared, self._exchange = shared, exchange
         self._machines, self._faults = machines, faults
 
-    def all(self, reports: list[Report[CameraState]], now: Now) -> Iterator[NodeWarning]:
+    def all(self, reports: list[NodeReport[CameraState]], now: Now) -> Iterator[NodeWarning]:
         """The warnings about the camera, the most urgent first."""
         latest = reports[0]
         name = latest.state.name
@@ -68,7 +68,7 @@ class CameraWarnings:
             way = "fast" if offset_s > 0 else "slow"
             yield WarningKind.CAMERA_CLOCK.of(name=name, count=abs(offset_s), way=way)
 
-    def outages(self, reports: list[Report[CameraState]], now: Now) -> Iterator[NodeWarning]:
+    def outages(self, reports: list[NodeReport[CameraState]], now: Now) -> Iterator[NodeWarning]:
         """The warnings that mean that no node gets the camera's cars."""
         if any(it.is_configured for it in _states(reports)):
             name = reports[0].state.name
@@ -77,7 +77,7 @@ class CameraWarnings:
             yield from self._silent(name, reports, now)
 
     def _offline(
-        self, name: str, reports: list[Report[CameraState]], now: Now
+        self, name: str, reports: list[NodeReport[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
         subject = f"offline {name}"
         latest = next(self._current_states(reports), None)
@@ -90,7 +90,7 @@ class CameraWarnings:
             yield warning._replace(may_be_restart=True)
 
     def _refused_everywhere(
-        self, name: str, reports: list[Report[CameraState]], now: Now
+        self, name: str, reports: list[NodeReport[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
         faults = self._faults
         subject = f"refused {name}"
@@ -110,7 +110,7 @@ class CameraWarnings:
                     yield _refused(name, CAUSES[code], node, sender)
 
     def _silent(
-        self, name: str, reports: list[Report[CameraState]], now: Now
+        self, name: str, reports: list[NodeReport[CameraState]], now: Now
     ) -> Iterator[NodeWarning]:
         subject = f"silent {name}"
         interval_ms = self.interval_ms(reports)
@@ -124,7 +124,7 @@ class CameraWarnings:
             warning = WarningKind.CAMERA_SILENT.of(name=name)
             yield warning._replace(age_ms=quiet_ms, may_be_restart=True)
 
-    def _would_hear(self, reports: list[Report[CameraState]], now: Now) -> bool:
+    def _would_hear(self, reports: list[NodeReport[CameraState]], now: Now) -> bool:
         """Whether this node would learn of a heartbeat if the camera sent one. It would not if the
         camera posts to the other side of a partition."""
         latest = reports[0]
@@ -134,7 +134,7 @@ class CameraWarnings:
             return self._exchange.is_current(latest.node, now)
         return not self._machines.answers(latest.node)
 
-    def interval_ms(self, reports: list[Report[CameraState]]) -> int:
+    def interval_ms(self, reports: list[NodeReport[CameraState]]) -> int:
         """The interval of the camera's heartbeats; 0 if it is unknown, or if the camera now sends
         only other messages. A clearly different measurement replaces the interval in the
         register."""
@@ -152,12 +152,12 @@ class CameraWarnings:
             registers.put(key, str(interval_ms))
         return interval_ms
 
-    def quality(self, reports: list[Report[CameraState]]) -> Quality:
+    def quality(self, reports: list[NodeReport[CameraState]]) -> Quality:
         """How well the camera reads. Every node counts all cars, so the report with the most cars
         is used."""
         return max((it.quality for it in self._current_states(reports)), default=Quality())
 
-    def refusals(self, reports: list[Report[CameraState]]) -> Iterator[Report[CameraState]]:
+    def refusals(self, reports: list[NodeReport[CameraState]]) -> Iterator[NodeReport[CameraState]]:
         """The reports in which a node has refused the camera's message, and an operator must act. A
         report is left out if another node has accepted the camera since."""
         for report in reports:
@@ -167,17 +167,17 @@ class CameraWarnings:
                 if _accepted_ms(others, cause) <= report.state.refused_ms + SAME_MESSAGE_MS:
                     yield report
 
-    def _current_states(self, reports: list[Report[CameraState]]) -> Iterator[CameraState]:
+    def _current_states(self, reports: list[NodeReport[CameraState]]) -> Iterator[CameraState]:
         return (it.state for it in reports if self._exchange.is_current(it.node))
 
 
-def clock_offset_ms(reports: list[Report[CameraState]]) -> int | None:
+def clock_offset_ms(reports: list[NodeReport[CameraState]]) -> int | None:
     """How far the camera's clock was ahead when it last gave its time."""
     offsets = (it.clock_offset_ms for it in _states(reports))
     return next((it for it in offsets if it is not None), None)
 
 
-def _states(reports: list[Report[CameraState]]) -> list[CameraState]:
+def _states(reports: list[NodeReport[CameraState]]) -> list[CameraState]:
     return [it.state for it in reports]
 
 
@@ -185,14 +185,14 @@ def _silence_ms(interval_ms: int) -> int:
     return MISSED_HEARTBEATS * interval_ms + GRACE_MS
 
 
-def _accepted_ms(reports: list[Report[CameraState]], cause: Cause | None = None) -> int:
+def _accepted_ms(reports: list[NodeReport[CameraState]], cause: Cause | None = None) -> int:
     """When a node last accepted a message of the camera. With ``cause``, a message counts only if
     it proves that this cause of refusal is gone."""
     needs_car = cause is not None and cause.is_about_content
     return max((it.car_ms if needs_car else it.accepted_ms for it in _states(reports)), default=0)
 
 
-def _is_stray(refused: CameraState, reports: list[Report[CameraState]]) -> bool:
+def _is_stray(refused: CameraState, reports: list[NodeReport[CameraState]]) -> bool:
     """Whether a refusal may be an accident: a garbled message, or a test from another computer."""
     if refused.refusals >= RECURRING:
         return False

@@ -13,7 +13,7 @@ from itertools import count
 from typing import Final
 
 from parkingd.carpark.api.outcomes import EndpointRow
-from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange, by_device
+from parkingd.carpark.device_status.exchange import GRACE_MS, NodeReport, ReportExchange, by_device
 from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
 from parkingd.core.lot.metadata import LotMetadata
@@ -122,7 +122,7 @@ class Endpoints:
                 withdrawal = EndpointState("", is_configured=False)
                 self._exchange.put(self._slots.pop(name), withdrawal, now)
 
-    def current_reports(self) -> list[Report[EndpointState]]:
+    def current_reports(self) -> list[NodeReport[EndpointState]]:
         """The reports about the endpoints that exist, by endpoint and node."""
         reports = [it for it in self._exchange.reports(EndpointState) if it.state.is_configured]
         return sorted(reports, key=lambda it: (it.state.name, it.node))
@@ -131,7 +131,7 @@ class Endpoints:
         """One row for each endpoint and each node that has contacted it."""
         return tuple(map(self.row, self.current_reports()))
 
-    def row(self, report: Report[EndpointState]) -> EndpointRow:
+    def row(self, report: NodeReport[EndpointState]) -> EndpointRow:
         """Convert a report to the row that an operator sees."""
         node, state = report.node, report.state
         if not self._exchange.is_current(node):

@@ -41,7 +41,7 @@ SENT_MAX: Final = 64
 """The maximum number of reports that one member is sent in a second: at most 200 KB."""
 
 
-class Report[StateT: State](NamedTuple):
+class NodeReport[StateT: State](NamedTuple):
     """The content of one report of one node."""
 
     node: str
@@ -93,13 +93,13 @@ class ReportExchange:
 
     def reports[StateT: State](
         self, kind: type[StateT], *, only_running: bool = False
-    ) -> Sequence[Report[StateT]]:
+    ) -> Sequence[NodeReport[StateT]]:
         """The current reports of one kind. ``only_running`` leaves out the nodes for which
         `is_current` is false."""
         current = self.current_reports()
         if kind not in self._by_kind:
             self._by_kind[kind] = _of_kind(current, kind)
-        reports = cast("Sequence[Report[StateT]]", self._by_kind[kind])
+        reports = cast("Sequence[NodeReport[StateT]]", self._by_kind[kind])
         if only_running:
             return [it for it in reports if self.is_current(it.node)]
         return reports
@@ -270,11 +270,11 @@ class ReportExchange:
 
 
 def by_device[DeviceT: (CameraState, EndpointState)](
-    reports: Iterable[Report[DeviceT]],
-) -> dict[str, dict[str, Report[DeviceT]]]:
+    reports: Iterable[NodeReport[DeviceT]],
+) -> dict[str, dict[str, NodeReport[DeviceT]]]:
     """Group reports by the name of their device, and then by node. A configured device takes the
     place of an unconfigured sender with the same name."""
-    devices: dict[str, dict[str, Report[DeviceT]]] = {}
+    devices: dict[str, dict[str, NodeReport[DeviceT]]] = {}
     for report in reports:
         by_node = devices.setdefault(report.state.name, {})
         if report.state.is_configured or report.node not in by_node:
@@ -284,9 +284,9 @@ def by_device[DeviceT: (CameraState, EndpointState)](
 
 def _of_kind[StateT: State](
     current: Iterable[StoredReport], kind: type[StateT]
-) -> list[Report[StateT]]:
+) -> list[NodeReport[StateT]]:
     return [
-        Report(it.report.node, it.report.state, it.heard_ms)
+        NodeReport(it.report.node, it.report.state, it.heard_ms)
         for it in current
         if isinstance(it.report.state, kind)
     ]

@@ -18,7 +18,13 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.facts import KeepalivedAsked, MachineChecked, PortsProbed
 from parkingd.protocol.api.node_warnings import NodeWarning, Severity, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.wire.reports import HOSTS_MAX, PROBES_MAX, ApiPort, CameraState, Machine
+from parkingd.protocol.wire.reports import (
+    HOSTS_MAX,
+    PROBES_MAX,
+    ApiPort,
+    CameraState,
+    MachineReport,
+)
 
 HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
 
@@ -46,7 +52,7 @@ class Machines:
         self._shared, self._exchange, self._faults = shared, exchange, faults
         self._asked, self._asked_until_ms = _NO_KEEPALIVED, 0
         self._isolation_until_ms = 0
-        """Until when this node reports `Machine.was_isolated`."""
+        """Until when this node reports `MachineReport.was_isolated`."""
         self.checked: MachineChecked | None = None
         """The latest check of this machine."""
         self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
@@ -87,11 +93,13 @@ class Machines:
     def was_isolated_from(self, node: str, now: Now) -> bool:
         """Whether `isolate` has lately been used on this node or on that one. The other node can
         report that only when it is back."""
-        reports = self._exchange.reports(Machine, only_running=True)
+        reports = self._exchange.reports(MachineReport, only_running=True)
         has_reported = any(it.node == node and it.state.was_isolated for it in reports)
         return now.mono_ms < self._isolation_until_ms or has_reported
 
-    def _own_report(self, checked: MachineChecked, asked: KeepalivedAsked, now: Now) -> Machine:
+    def _own_report(
+        self, checked: MachineChecked, asked: KeepalivedAsked, now: Now
+    ) -> MachineReport:
         problem = asked.problem if checked.has_link else "it has no link to that network"
         if asked.address not in ("", self.address):
             problem = f"its keepalived has the address {asked.address}"
@@ -101,7 +109,7 @@ class Machines:
             role = UNABLE
         else:
             role = STANDBY
-        return Machine(
+        return MachineReport(
             address=self.address,
             is_ready=checked.is_ready,
             hosts=checked.hosts[:HOSTS_MAX],
@@ -118,14 +126,14 @@ class Machines:
             )[:PROBES_MAX],
         )
 
-    def running(self) -> dict[str, Machine]:
+    def running(self) -> dict[str, MachineReport]:
         """The running nodes that have reported on the current address, sorted by name. Observers
         are left out, because they stand in for no machine."""
         return self._reports(only_running=True)
 
-    def _reports(self, *, only_running: bool) -> dict[str, Machine]:
+    def _reports(self, *, only_running: bool) -> dict[str, MachineReport]:
         address = self.address
-        reports = self._exchange.reports(Machine, only_running=only_running)
+        reports = self._exchange.reports(MachineReport, only_running=only_running)
         machines = {it.node: it.state for it in reports if it.state.address == address}
         return {it: machines[it] for it in sorted(machines) if not self._shared.is_observer(it)}
 
@@ -133,9 +141,9 @@ class Machines:
         """Whether that other node runs on this machine, or last did."""
         if self.checked is None:
             return False
-        for report in self._exchange.reports(Machine):
+        for report in self._exchange.reports(MachineReport):
             if report.node == node:
-                return report.state.hosts == self._exchange.own(MACHINE_SLOT, Machine).hosts
+                return report.state.hosts == self._exchange.own(MACHINE_SLOT, MachineReport).hosts
         last = self._shared.whereabouts.get(node)
         return last is not None and last.address.host in (*self.checked.hosts, "127.0.0.1", "::1")
 
@@ -192,12 +200,12 @@ def port_subject(node: str) -> str:
     return f"port {node}"
 
 
-def with_role(machines: Mapping[str, Machine], *roles: str) -> list[str]:
+def with_role(machines: Mapping[str, MachineReport], *roles: str) -> list[str]:
     """The nodes that have one of these roles."""
     return [node for node, machine in machines.items() if machine.role in roles]
 
 
-def count_machines(machines: Mapping[str, Machine], nodes: Iterable[str]) -> int:
+def count_machines(machines: Mapping[str, MachineReport], nodes: Iterable[str]) -> int:
     """The number of machines on which these nodes run."""
     return len({machines[it].hosts for it in nodes if it in machines})
 

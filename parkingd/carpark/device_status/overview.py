@@ -21,7 +21,7 @@ from parkingd.carpark.api.outcomes import (
 )
 from parkingd.carpark.device_status.camera_warnings import CameraWarnings, clock_offset_ms
 from parkingd.carpark.device_status.endpoints import Endpoints
-from parkingd.carpark.device_status.exchange import Report, ReportExchange
+from parkingd.carpark.device_status.exchange import NodeReport, ReportExchange
 from parkingd.carpark.device_status.quality import ReadingQuality
 from parkingd.core.lot.device_tables import gate_of_camera, place_of_camera
 from parkingd.core.lot.devices import Devices
@@ -97,13 +97,13 @@ class DeviceOverview:
                 outages[place_of_camera(reports[0].state.name)] = warning
         return outages
 
-    def _by_camera(self) -> list[list[Report[CameraState]]]:
+    def _by_camera(self) -> list[list[NodeReport[CameraState]]]:
         """The reports of each camera, the most recently heard first."""
         reports = sorted(
             self.exchange.reports(CameraState), key=lambda it: (-it.state.heard_ms, it.node)
         )
         configured = {it.state.name for it in reports if it.state.is_configured}
-        cameras: dict[tuple[bool, str, str], list[Report[CameraState]]] = {}
+        cameras: dict[tuple[bool, str, str], list[NodeReport[CameraState]]] = {}
         for report in reports:
             state = report.state
             is_being_refused = state.is_open and self.exchange.is_current(report.node)
@@ -113,7 +113,7 @@ class DeviceOverview:
                 cameras.setdefault(key, []).append(report)
         return [cameras[key] for key in sorted(cameras)]
 
-    def _row(self, reports: list[Report[CameraState]], now: Now) -> CameraRow:
+    def _row(self, reports: list[NodeReport[CameraState]], now: Now) -> CameraRow:
         latest = reports[0]
         nodes = tuple(sorted(it.node for it in reports if it.state.is_configured))
         car = max((it.state for it in reports), key=lambda it: it.car_ms)
@@ -161,7 +161,7 @@ _STATES: Final = {
 }
 
 
-def _ignored_rows(reports: list[Report[CameraState]]) -> tuple[IgnoredRow, ...]:
+def _ignored_rows(reports: list[NodeReport[CameraState]]) -> tuple[IgnoredRow, ...]:
     """One row for each cause for which readings were ignored, the latest first. Several nodes may
     have received the same message, so a row has the greatest count and not the sum."""
     rows = []
@@ -174,7 +174,7 @@ def _ignored_rows(reports: list[Report[CameraState]]) -> tuple[IgnoredRow, ...]:
     return tuple(sorted(rows, key=lambda it: -it.time))
 
 
-def _refusal_row(report: Report[CameraState], *, is_open: bool) -> RefusalRow | None:
+def _refusal_row(report: NodeReport[CameraState], *, is_open: bool) -> RefusalRow | None:
     state = report.state
     if (cause := CAUSES.get(state.cause)) is None:
         return None

@@ -7,7 +7,7 @@ Both findings are stored in `OpenFaults`, because they matter most after a machi
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from parkingd.carpark.device_status.exchange import GRACE_MS, Report, ReportExchange, by_device
+from parkingd.carpark.device_status.exchange import GRACE_MS, NodeReport, ReportExchange, by_device
 from parkingd.carpark.device_status.machines import (
     HOLDER,
     STANDBY,
@@ -21,7 +21,7 @@ from parkingd.carpark.health.risks import NO, UNKNOWN, Risk, mistake
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.wire.reports import CameraState, Machine
+from parkingd.protocol.wire.reports import CameraState, MachineReport
 
 POSTED_MS: Final = 3_600_000
 """A node counts as a receiver of a camera if it got a message within this time before the camera's
@@ -38,7 +38,7 @@ class CameraRoutes:
         self._shared, self._exchange = shared, exchange
         self._machines, self._faults = machines, faults
 
-    def port_risks(self, running: Mapping[str, Machine], time_ms: int) -> Iterator[Risk]:
+    def port_risks(self, running: Mapping[str, MachineReport], time_ms: int) -> Iterator[Risk]:
         """The ports for cameras that no other machine has reached. ``time_ms``: cluster time."""
         ports = self._machines.camera_ports()
         for node, machine in running.items():
@@ -55,7 +55,7 @@ class CameraRoutes:
             elif node in ports or machine.role in (HOLDER, STANDBY):
                 yield Risk(UNKNOWN, f"no other machine has reached the port for cameras on {node}")
 
-    def uses_shared_address(self, by_node: Mapping[str, Report[CameraState]]) -> bool:
+    def uses_shared_address(self, by_node: Mapping[str, NodeReport[CameraState]]) -> bool:
         """Whether the camera with these reports posts to the shared address. A camera that no node
         has heard is assumed to do so."""
         accepted = [it.state for it in by_node.values() if it.state.accepted_ms]
@@ -63,7 +63,7 @@ class CameraRoutes:
         return last is None or last.target == self._machines.address
 
     def blocking_node(
-        self, by_node: Mapping[str, Report[CameraState]], running: Mapping[str, Machine]
+        self, by_node: Mapping[str, NodeReport[CameraState]], running: Mapping[str, MachineReport]
     ) -> str | None:
         """The node whose blocked port keeps out the camera with these reports. A firewall may block
         only the machine that probes the port. So the port does not count as blocked if a message of
@@ -79,7 +79,7 @@ class CameraRoutes:
         return next((it for it in nodes if self._faults.seen_ms(port_subject(it)) > last_ms), None)
 
     def camera_risks(
-        self, running: Mapping[str, Machine], now: Now, *, are_all_ready: bool
+        self, running: Mapping[str, MachineReport], now: Now, *, are_all_ready: bool
     ) -> Iterator[Risk]:
         """The cameras that depend on one machine, or that reach no running one."""
         all_reports = self._exchange.reports(CameraState)
@@ -106,8 +106,8 @@ class CameraRoutes:
     def _risks_of(
         self,
         name: str,
-        by_node: Mapping[str, Report[CameraState]],
-        running: Mapping[str, Machine],
+        by_node: Mapping[str, NodeReport[CameraState]],
+        running: Mapping[str, MachineReport],
         are_all_ready: bool,
         now: Now,
     ) -> Iterator[Risk]:
@@ -151,7 +151,9 @@ class CameraRoutes:
         if receiver := faults.get(subject):
             yield from self._depends_on(name, receiver, running)
 
-    def _depends_on(self, name: str, node: str, running: Mapping[str, Machine]) -> Iterator[Risk]:
+    def _depends_on(
+        self, name: str, node: str, running: Mapping[str, MachineReport]
+    ) -> Iterator[Risk]:
         if node not in running:
             yield from self._unreachable(name, [node], is_local=False)
         elif count_machines(running, running) > 1:

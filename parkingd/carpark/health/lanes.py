@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.carpark.device_status.endpoints import barrier_name, gate_of_barrier
-from parkingd.carpark.device_status.exchange import Report, ReportExchange, by_device
+from parkingd.carpark.device_status.exchange import NodeReport, ReportExchange, by_device
 from parkingd.carpark.health.camera_routes import CameraRoutes
 from parkingd.carpark.health.openings import Culprit, Openings, lane_name
 from parkingd.carpark.health.readers import ALL, TAGGED, UNTAGGED, loss_of
@@ -21,7 +21,7 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BarrierFault
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.wire.reports import CameraState, EndpointState, Machine
+from parkingd.protocol.wire.reports import CameraState, EndpointState, MachineReport
 
 _REASONS: Final = {
     "barrier": "its barrier does not open",
@@ -73,7 +73,7 @@ class LaneCheck:
         exchange: ReportExchange,
         routes: CameraRoutes,
         openings: Openings,
-        running: Mapping[str, Machine],
+        running: Mapping[str, MachineReport],
         outages: Mapping[str, NodeWarning],
         now: Now,
     ) -> None:
@@ -259,7 +259,7 @@ class LaneCheck:
         return None if outage is None else _Obstacle("camera", outage, outage.witnesses)
 
     def _network_obstacle(
-        self, by_node: Mapping[str, Report[CameraState]], warnings: Sequence[NodeWarning]
+        self, by_node: Mapping[str, NodeReport[CameraState]], warnings: Sequence[NodeWarning]
     ) -> _Obstacle | None:
         unheld = _find(warnings, WarningKind.ADDRESS_UNHELD)
         if unheld and self._routes.uses_shared_address(by_node):

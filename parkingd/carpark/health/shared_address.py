@@ -14,7 +14,7 @@ from parkingd.carpark.device_status.machines import (
 from parkingd.carpark.health.risks import NO, UNKNOWN, Risk, mistake
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.wire.reports import Machine
+from parkingd.protocol.wire.reports import MachineReport
 
 _HINTS: Final = {
     "no_token": "Make a token for the cameras: `parkingd-ctl token add camera lane`.",
@@ -25,7 +25,7 @@ _HINTS: Final = {
 
 
 def address_risks(
-    machines: Machines, running: Mapping[str, Machine], *, are_all_ready: bool
+    machines: Machines, running: Mapping[str, MachineReport], *, are_all_ready: bool
 ) -> Iterator[Risk]:
     """The reasons why the shared address would not move to another machine. ``are_all_ready``: no
     member is absent or starting, which would explain a missing standby."""

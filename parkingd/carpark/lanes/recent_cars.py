@@ -21,7 +21,7 @@ TAGS_MAX: Final = 64
 
 
 @dataclass(slots=True, eq=False)
-class Car:
+class BarrierVisit:
     """One visit of a car at a barrier."""
 
     confirmed_ms: int | None = None
@@ -32,19 +32,19 @@ class RecentCars:
     """The last cars of one barrier."""
 
     def __init__(self) -> None:
-        self._by_tag: dict[bytes, Car] = {}
-        self._latest = Car()
+        self._by_tag: dict[bytes, BarrierVisit] = {}
+        self._latest = BarrierVisit()
 
-    def car_of(self, tags: tuple[bytes, ...], *, is_again: bool) -> Car:
+    def car_of(self, tags: tuple[bytes, ...], *, is_again: bool) -> BarrierVisit:
         """The car of a new opening. ``is_again``: it was read before."""
         if is_again and not tags:
             return self._latest
         known = [self._by_tag[it] for it in tags if it in self._by_tag] if is_again else []
-        self._latest = known[0] if known else Car()
+        self._latest = known[0] if known else BarrierVisit()
         self.add_tags(self._latest, tags)
         return self._latest
 
-    def add_tags(self, car: Car, tags: tuple[bytes, ...]) -> None:
+    def add_tags(self, car: BarrierVisit, tags: tuple[bytes, ...]) -> None:
         """Let these tags stand for this car."""
         for tag in tags:
             self._by_tag.pop(tag, None)

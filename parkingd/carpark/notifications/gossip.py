@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from parkingd.carpark.device_status.endpoints import OFFICE_SLOT
-from parkingd.carpark.device_status.exchange import Report, ReportExchange
+from parkingd.carpark.device_status.exchange import NodeReport, ReportExchange
 from parkingd.core.lot.recipients import RECIPIENTS_MAX
 from parkingd.core.time.ids import Now
 from parkingd.protocol.values.limits import CAMERA_REPORTS_MAX
@@ -60,7 +60,7 @@ class NotificationGossip[StateT: State]:
         counts = Counter(report.node for report in self.read())
         return len(self._slots.numbers) in counts.values()
 
-    def read(self, *, only_running: bool = True) -> list[Report[StateT]]:
+    def read(self, *, only_running: bool = True) -> list[NodeReport[StateT]]:
         """The reports, ordered by node."""
         reports = self._exchange.reports(self._kind, only_running=only_running)
         return sorted(reports, key=lambda it: it.node)

@@ -15,7 +15,7 @@ from parkingd.protocol.api.node_warnings import KINDS
 from parkingd.protocol.wire.reports import WaitingDriver, WarningReport
 
 
-class Message(NamedTuple):
+class MessageTexts(NamedTuple):
     """The texts of an `effects.Notify`."""
 
     tone: str
@@ -25,10 +25,12 @@ class Message(NamedTuple):
     car_ms: int = 0
 
 
-PING: Final = Message("info", "", ())
+PING: Final = MessageTexts("info", "", ())
 """A heartbeat has no text."""
-TEST: Final = Message("info", "test message", (("Notifications of this car park reach you.",),))
-REACHED_AGAIN: Final = Message(
+TEST: Final = MessageTexts(
+    "info", "test message", (("Notifications of this car park reach you.",),)
+)
+REACHED_AGAIN: Final = MessageTexts(
     "info",
     "notifications reach you again",
     (("Messages to you failed for a while. The journal has the warnings of that time.",),),
@@ -58,7 +60,7 @@ _WHY_DENIED: Final[dict[str, str]] = {
 """`WaitingDriver.reason` -> its words. Any other denial means that no node could decide."""
 
 
-def about_driver(driver: WaitingDriver, label: str | None, metadata: LotMetadata) -> Message:
+def about_driver(driver: WaitingDriver, label: str | None, metadata: LotMetadata) -> MessageTexts:
     """The message about a waiting driver. ``label`` names the plate, if the recipient may get
     it."""
     if driver.is_stranded:
@@ -71,20 +73,20 @@ def about_driver(driver: WaitingDriver, label: str | None, metadata: LotMetadata
         *([f"The car has the {label}."] if label else []),
         f"Since {_local_time(driver.line_ms, metadata.time_zone)}.",
     )
-    return Message("warning", headline, (lines,), driver.gate, driver.line_ms)
+    return MessageTexts("warning", headline, (lines,), driver.gate, driver.line_ms)
 
 
-def about_cars(cars: Sequence[tuple[str, str]]) -> Message:
+def about_cars(cars: Sequence[tuple[str, str]]) -> MessageTexts:
     """The message about blocked or marked cars. Each item of ``cars`` has what has happened, and
     what the list says about the plate."""
     paragraphs = tuple(tuple(filter(None, it)) for it in cars)
     first_headline, _ = cars[0]
-    return Message("info", _title(first_headline, len(cars)), paragraphs)
+    return MessageTexts("info", _title(first_headline, len(cars)), paragraphs)
 
 
 def about_warnings(
     news: News, serious: Sequence[WarningReport], zone: str, *, lanes_work: bool
-) -> Message:
+) -> MessageTexts:
     """The message about new and repaired warnings. ``serious`` has the present warnings that are
     critical or keep drivers waiting, so that less important news does not hide them."""
     groups: dict[str, list[Alarm]] = {}
@@ -98,15 +100,15 @@ def about_warnings(
     elif news.alarms and lanes_work and not any(map(_may_stop_cars, news.alarms)):
         paragraphs.insert(0, (_LANES_WORK,))
     if not news.alarms:
-        return Message("success", f"resolved: {repaired[0]}", tuple(paragraphs))
+        return MessageTexts("success", f"resolved: {repaired[0]}", tuple(paragraphs))
     worst = news.alarms[0]
     headline = f"reminder: {worst.report.sentence}" if worst.is_reminder else worst.report.sentence
-    return Message("warning", _title(headline, len(groups)), tuple(paragraphs))
+    return MessageTexts("warning", _title(headline, len(groups)), tuple(paragraphs))
 
 
 def about_power_cut(
-    nodes: Sequence[str], started_ms: int, zone: str, news: Message | None, *, lanes_work: bool
-) -> Message:
+    nodes: Sequence[str], started_ms: int, zone: str, news: MessageTexts | None, *, lanes_work: bool
+) -> MessageTexts:
     """The message about a power cut. ``started_ms``: the cluster time of the start. ``news``: the
     message about the warnings, which becomes a part of this one."""
     cut = (
@@ -114,9 +116,9 @@ def about_power_cut(
         "It had stopped without a shutdown, so this was probably a power cut.",
     )
     if news is not None:
-        return Message(news.tone, f"{news.title} (after a power cut)", (cut, *news.paragraphs))
+        return MessageTexts(news.tone, f"{news.title} (after a power cut)", (cut, *news.paragraphs))
     paragraphs = (cut, (_LANES_WORK_AGAIN,)) if lanes_work else (cut,)
-    return Message("info", "started again after a power cut", paragraphs)
+    return MessageTexts("info", "started again after a power cut", paragraphs)
 
 
 def _may_stop_cars(alarm: Alarm) -> bool:

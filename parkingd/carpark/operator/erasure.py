@@ -15,7 +15,7 @@ from parkingd.carpark.api.commands import LINES_MAX, ForgetPlate
 from parkingd.carpark.api.outcomes import Change
 from parkingd.carpark.operator.list_warnings import naming, other_entries
 from parkingd.carpark.readings.car_repairs import invalid_plate
-from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.cars.tickets import Ticket
 from parkingd.core.events.erased import erased_among, erased_key, erasure_register
 from parkingd.core.events.kinds import Setting
@@ -115,7 +115,7 @@ def _member_instead(name: str, plate: str | None) -> Failure:
     return Failure(ErrorCode.USAGE, f"{name} is the name of a node, so nothing was erased", hint)
 
 
-def _holders_warnings(plates: PlateList, erased: list[str], now_ms: int) -> list[str]:
+def _holders_warnings(plates: PlateListState, erased: list[str], now_ms: int) -> list[str]:
     """The warnings that name the other valid entries of the holders of these listed keys."""
 
     def others_of(holder: str) -> Iterator[tuple[str, list[Ticket]]]:

@@ -11,7 +11,7 @@ from parkingd.core.cars.key_entries import KeyEntries, ticket_of
 from parkingd.core.cars.rights import decide, next_change
 from parkingd.core.cars.tickets import Ticket, uncovered
 from parkingd.core.events.records import Listed
-from parkingd.core.events.terms import Booking
+from parkingd.core.events.terms import BookedPeriod
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.plates.normalization import normalise_plate
 from parkingd.core.state.lot_state import LotState
@@ -134,7 +134,7 @@ def _entry_values(entry: Ticket) -> tuple[object, ...]:
 
 def _bookings(entries: Sequence[Ticket], now_ms: int) -> Iterator[tuple[object, ...]]:
     """Each booking, and whether it has all of its remaining time. A timeline may have cut it."""
-    parts: dict[Booking, list[Ticket]] = {}
+    parts: dict[BookedPeriod, list[Ticket]] = {}
     for entry in sorted(entries, key=lambda it: it.start):
         if booking := entry.booked:
             parts.setdefault(booking, []).append(entry)

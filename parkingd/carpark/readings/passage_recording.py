@@ -27,7 +27,12 @@ from parkingd.carpark.readings.car_events.near_matches import (
     likeness_warnings,
     near_match_warnings,
 )
-from parkingd.carpark.readings.car_events.passages import PASSAGE_MS, Message, Placed, Step
+from parkingd.carpark.readings.car_events.passages import (
+    PASSAGE_MS,
+    PassageMessage,
+    PassageStep,
+    Placed,
+)
 from parkingd.carpark.readings.car_events.plate_keys import readable_key
 from parkingd.carpark.readings.recording import (
     Recording,
@@ -94,12 +99,12 @@ class PassageRecording:
             return self._recording.perform(command, now)
         if isinstance(placed, Failure):
             return placed
-        if placed.step is Step.WITHDRAW:
+        if placed.step is PassageStep.WITHDRAW:
             self._waiting_cars.withdraw_leg(placed, now)
             return self._perform(command, now) if self._shared.replica.drafts is None else None
-        if placed.step is Step.RECORD:
+        if placed.step is PassageStep.RECORD:
             outcome = self._record(command, placed, now)
-        elif placed.step is Step.CORRECT:
+        elif placed.step is PassageStep.CORRECT:
             outcome = self._correct(command, placed, now)
         else:
             outcome = self._unchanged(command, placed)
@@ -113,7 +118,9 @@ class PassageRecording:
         is_entry = None if isinstance(command, BackOut) else isinstance(command, Track)
         plate = self._key(command)
         read_ms = self._read_ms(command, now)
-        message = Message(command.passage, command.request, plate, command.gate, is_entry, read_ms)
+        message = PassageMessage(
+            command.passage, command.request, plate, command.gate, is_entry, read_ms
+        )
         return passages.place(self._shared, message)
 
     def _key(self, command: Reading) -> str | None:
@@ -177,7 +184,7 @@ class PassageRecording:
             return placed
         if placed is None and retried is not None:
             return retried if isinstance(retried, Failure) else _kept(as_retry())
-        if placed is not None and placed.step is Step.KEEP:
+        if placed is not None and placed.step is PassageStep.KEEP:
             passages.note_message(shared, placed, now)
             return _kept(as_retry() if placed.is_retry else (placed.warning,))
         if placed is not None and placed.leg is not None:

@@ -13,7 +13,7 @@ from typing import Final
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.client.control.client import daemon_s, items_of
 from parkingd.client.operations.export import csv_header, csv_row, unlisted_cars, vehicle_row
-from parkingd.formats.control.control_wire import Reply
+from parkingd.formats.control.control_wire import ReplyPage
 from parkingd.formats.documents.document_values import API, rfc3339
 
 _EMPTY_LOG: Final = (
@@ -55,7 +55,7 @@ def run_export(session: Session) -> int:
             return EXIT_DONE
 
 
-def _json_lines(page: Reply) -> Iterator[str]:
+def _json_lines(page: ReplyPage) -> Iterator[str]:
     """A JSON line for each item. An event has the envelope, as in ``watch``; a car has not."""
     shared = {"api": API, "kind": "Event", "node": page.node, "at": rfc3339(page.at_ms)}
     for item in items_of(page):

@@ -23,7 +23,7 @@ from parkingd.cli.text.times import local_time, parse_time
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.client.operations.event_stream import follow, with_missed
-from parkingd.client.operations.journal_pages import JournalPages, Page, Selection
+from parkingd.client.operations.journal_pages import JournalPage, JournalPages, Selection
 from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
@@ -42,7 +42,7 @@ class _Coverage:
         self._hint = ""
         self._is_copying = False
 
-    def take_own(self, page: Page) -> None:
+    def take_own(self, page: JournalPage) -> None:
         """Take a page of the node's own journal."""
         if page.known_since:
             self._known_since = page.known_since
@@ -122,7 +122,7 @@ def _list_journal(session: Session, lines: EventLines, chosen: Selection) -> int
 
 
 def _own_pages(
-    session: Session, journal: JournalPages, end: Page, coverage: _Coverage
+    session: Session, journal: JournalPages, end: JournalPage, coverage: _Coverage
 ) -> Iterator[list[Document]]:
     """The events up to ``end``."""
     limit: int | None = session.args.limit

@@ -20,7 +20,7 @@ FAILURES_SHOWN_MAX: Final = 100
 CODE_NOTHING_READ: Final = "nothing_read"
 
 
-class Tally:
+class RowTally:
     """The outcomes of the rows so far."""
 
     def __init__(self) -> None:
@@ -88,7 +88,7 @@ class Tally:
         }
 
 
-def _show_rows(session: Session, tally: Tally) -> None:
+def _show_rows(session: Session, tally: RowTally) -> None:
     """Print the skipped and the failed rows with their line numbers."""
     if tally.entered_again:
         plates = shortened(list(dict.fromkeys(tally.entered_again)))
@@ -119,7 +119,7 @@ class Phrases(NamedTuple):
 
 def summarise(
     session: Session,
-    tally: Tally,
+    tally: RowTally,
     body: dict[str, Any],
     stopped_by: Error | None,
     phrases: Phrases,

@@ -53,7 +53,7 @@ class Movement(NamedTuple):
     """The request id, which makes a retry idempotent."""
 
 
-class Step(NamedTuple):
+class DayStep(NamedTuple):
     """The movements that led to a reading: all entries or all exits, of different cars."""
 
     reading: Reading
@@ -71,7 +71,7 @@ def read_day(path: Path, spaces: int) -> list[Reading]:
         ]
 
 
-def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iterator[Step]:
+def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iterator[DayStep]:
     """A step for each reading; the first one's movements are the cars that were inside already."""
     traffic = _Traffic(seed, gates)
     occupied = 0
@@ -79,7 +79,7 @@ def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iter
         change = reading.occupied - occupied
         occupied = reading.occupied
         move = traffic.enter if change > 0 else traffic.leave
-        yield Step(reading, tuple(move(reading.at) for _ in range(abs(change))))
+        yield DayStep(reading, tuple(move(reading.at) for _ in range(abs(change))))
 
 
 def plates(rng: Random) -> Iterator[str]:

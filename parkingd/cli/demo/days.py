@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 DATA: Final = Path(__file__).parent / "data"
 
 
-class CarPark(NamedTuple):
+class RecordedDay(NamedTuple):
     """One car park on one day."""
 
     title: str
@@ -15,9 +15,9 @@ class CarPark(NamedTuple):
 
 
 DAYS: Final = {
-    "trier": CarPark("Trier, Ostallee, 9 December 2023", "trier-ostallee-2023-12-09.csv", 653),
-    "oldenburg": CarPark(
+    "trier": RecordedDay("Trier, Ostallee, 9 December 2023", "trier-ostallee-2023-12-09.csv", 653),
+    "oldenburg": RecordedDay(
         "Oldenburg, Pferdemarkt, 20 December 2025", "oldenburg-pferdemarkt-2025-12-20.csv", 401
     ),
-    "ulm": CarPark("Ulm, Salzstadel, 17 December 2022", "ulm-salzstadel-2022-12-17.csv", 404),
+    "ulm": RecordedDay("Ulm, Salzstadel, 17 December 2022", "ulm-salzstadel-2022-12-17.csv", 404),
 }

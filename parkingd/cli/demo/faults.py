@@ -13,7 +13,7 @@ from functools import partial
 from math import ceil
 from typing import Final, NamedTuple
 
-from parkingd.cli.demo.lanes import RESTART_S, Lanes
+from parkingd.cli.demo.lanes import RESTART_S, DemoLanes
 from parkingd.cli.demo.local_cluster import Unexpected
 from parkingd.cli.demo.nodes import NAMES
 from parkingd.cli.top.ink import Line, Part, line
@@ -43,7 +43,7 @@ class _Active(NamedTuple):
 class Faults:
     """The faults that the visitor has asked for. A node has one at a time."""
 
-    def __init__(self, lanes: Lanes, duration_s: float = RESTART_S) -> None:
+    def __init__(self, lanes: DemoLanes, duration_s: float = RESTART_S) -> None:
         self._lanes = lanes
         self._duration_s = duration_s
         self._target = NAMES[-1]

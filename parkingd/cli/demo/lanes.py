@@ -67,7 +67,7 @@ def misread(plate: str, rng: Random) -> str:
     return plate[:place] + wrong + plate[place + 1 :]
 
 
-class Lanes(Nodes):
+class DemoLanes(Nodes):
     """The three daemons with their cameras and barriers."""
 
     def __init__(self, cluster: LocalCluster) -> None:

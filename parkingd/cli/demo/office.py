@@ -14,7 +14,7 @@ from functools import partial
 from typing import Final
 
 from parkingd.cli.demo.car_park_day import GATES, Movement
-from parkingd.cli.demo.lanes import HOST, Lanes
+from parkingd.cli.demo.lanes import HOST, DemoLanes
 from parkingd.cli.demo.local_cluster import LocalCluster, Unexpected
 from parkingd.cli.demo.nodes import NAMES
 from parkingd.cli.demo.proxy import OfficeProxy
@@ -38,7 +38,7 @@ class DemoOffice:
     """Sets up the office of the demo, and serves it to the visitor until `close`. Raises
     Unexpected."""
 
-    def __init__(self, cluster: LocalCluster, lanes: Lanes, say: Callable[[str], None]) -> None:
+    def __init__(self, cluster: LocalCluster, lanes: DemoLanes, say: Callable[[str], None]) -> None:
         self._cluster = cluster
         self._lanes = lanes
         self._say = say

@@ -20,10 +20,10 @@ from contextlib import ExitStack, closing
 from itertools import cycle, pairwise
 from typing import Final, NamedTuple
 
-from parkingd.cli.demo.car_park_day import GATES, Movement, Step, read_day, steps_of
+from parkingd.cli.demo.car_park_day import GATES, DayStep, Movement, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
 from parkingd.cli.demo.faults import Faults
-from parkingd.cli.demo.lanes import Lanes
+from parkingd.cli.demo.lanes import DemoLanes
 from parkingd.cli.demo.local_cluster import LocalCluster, run_script
 from parkingd.cli.demo.nodes import NAMES, PastMovement, flags_of
 from parkingd.cli.demo.office import DemoOffice
@@ -56,7 +56,7 @@ KEYS_S: Final = 0.1
 """The interval at which key presses are handled while the replay waits for the next car."""
 
 
-class Arrival(NamedTuple):
+class DueMovement(NamedTuple):
     """One movement and when it is due, in seconds since midnight."""
 
     at_s: float
@@ -121,7 +121,7 @@ class Show:
 
     def __init__(
         self,
-        nodes: Lanes,
+        nodes: DemoLanes,
         dashboard: Dashboard,
         kill_every_s: float,
         may_kill: Callable[[], bool] = lambda: True,
@@ -141,7 +141,7 @@ class Show:
         """Remember the cars that are inside when the replay begins."""
         self._inside = {each.plate for each in movements}
 
-    def run(self, arrivals: Iterator[Arrival], speed: float, seconds: float | None) -> None:
+    def run(self, arrivals: Iterator[DueMovement], speed: float, seconds: float | None) -> None:
         """Replay the cars until the day ends, ``seconds`` have passed or the user quits."""
         began_s = time.monotonic()
         ends_s = float("inf") if seconds is None else began_s + seconds
@@ -214,7 +214,7 @@ class Show:
         )
 
 
-def opening_of(steps: Sequence[Step]) -> list[Movement]:
+def opening_of(steps: Sequence[DayStep]) -> list[Movement]:
     """One entry for each car that is inside when the show begins."""
     inside: dict[str, Movement] = {}
     for step in steps:
@@ -227,7 +227,7 @@ def opening_of(steps: Sequence[Step]) -> list[Movement]:
     return list(inside.values())
 
 
-def arrivals_of(steps: Sequence[Step]) -> Iterator[Arrival]:
+def arrivals_of(steps: Sequence[DayStep]) -> Iterator[DueMovement]:
     """The movements after the start, spread evenly between the operator's readings."""
     for before, step in pairwise(steps):
         begins_s, ends_s = second_of(before), second_of(step)
@@ -236,10 +236,10 @@ def arrivals_of(steps: Sequence[Step]) -> Iterator[Arrival]:
         begins_s = max(begins_s, BEGINS_AT_S)
         interval_s = (ends_s - begins_s) / max(1, len(step.movements))
         for number, movement in enumerate(step.movements):
-            yield Arrival(begins_s + number * interval_s, movement)
+            yield DueMovement(begins_s + number * interval_s, movement)
 
 
-def past_of(steps: Iterable[Step], today: Iterable[Step]) -> list[PastMovement]:
+def past_of(steps: Iterable[DayStep], today: Iterable[DayStep]) -> list[PastMovement]:
     """Yesterday's movements, and today's before the show. Yesterday's cars leave by midnight."""
     past: list[PastMovement] = []
     inside: dict[str, Movement] = {}
@@ -265,7 +265,7 @@ def morning_zone(now_ms: int) -> str:
     return f"Etc/GMT{hours_west:+} <{-hours_west:+03}>{hours_west}"
 
 
-def second_of(step: Step) -> float:
+def second_of(step: DayStep) -> float:
     """The second of the day at which the operator has reported this step."""
     at = step.reading.at
     return at.hour * 3_600 + at.minute * 60 + at.second
@@ -292,7 +292,7 @@ def _play(session: Session) -> int:
     _say(f"{park.title}, {args.speed:g} times as fast")
     _say("the occupancy is real; the plates and the single cars are invented")
     with LocalCluster(flags_of(park.spaces)) as cluster, ExitStack() as cleanup:
-        lanes = cleanup.enter_context(closing(Lanes(cluster)))
+        lanes = cleanup.enter_context(closing(DemoLanes(cluster)))
         cleanup.enter_context(lanes.relay)
         _say(f"starting the nodes {', '.join(NAMES)}, and waiting until they have met")
         lanes.start(*NAMES)

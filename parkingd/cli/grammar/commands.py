@@ -41,7 +41,7 @@ from parkingd.cli.grammar.shared_arguments import (
 )
 from parkingd.cli.grammar.verb_arguments import add_rows, rows_of, summary_of, usage_of
 from parkingd.cli.grammar.verb_rows import VERB_ROWS, Row
-from parkingd.cli.text.flag_parser import Entry, Example, FlagParser, HelpPage, Section, Table
+from parkingd.cli.text.flag_parser import Example, FlagParser, HelpEntry, HelpPage, Section, Table
 
 RETRY_NOTES: Final = """\
 For scripts: choose one id per event and pass it with --request-id. If there is
@@ -608,12 +608,12 @@ def overview_page() -> HelpPage:
     commands = []
     for title, group in GROUPS.items():
         entries = (
-            Entry(f"{name} {it.arguments}".strip(), it.summary) for name, it in group.items()
+            HelpEntry(f"{name} {it.arguments}".strip(), it.summary) for name, it in group.items()
         )
         commands.append(Section(title, tuple(entries)))
     (flags,) = page.sections
-    version = Entry("--version", "print the version of this command and exit")
-    statuses = tuple(Entry(status, meaning) for status, meaning in EXIT_STATUS)
+    version = HelpEntry("--version", "print the version of this command and exit")
+    statuses = tuple(HelpEntry(status, meaning) for status, meaning in EXIT_STATUS)
     return page._replace(
         sections=(
             *commands,

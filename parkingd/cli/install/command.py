@@ -24,8 +24,8 @@ from parkingd.cli.grammar.restore_flags import add_accept, restore_parser
 from parkingd.cli.install.installation import Installation
 from parkingd.cli.install.machine import LOCK, require_systemd
 from parkingd.cli.install.program import announce
-from parkingd.cli.install.removal import Removal
-from parkingd.cli.install.sources import Flags, Request
+from parkingd.cli.install.removal import Uninstallation
+from parkingd.cli.install.sources import Flags, InstallRequest
 from parkingd.cli.text.confirmation import confirms
 from parkingd.cli.text.flag_parser import Example, FlagParser
 from parkingd.cli.text.queued_output import queued_output
@@ -136,7 +136,7 @@ def main(command: str, words: Sequence[str]) -> int:
     """Run `install` or `uninstall`, and return its exit status. Raises a LocalError."""
     hide_values("--cookie", "--join")
     if list(words) == [_PIPED]:
-        return _install(Request(*json.load(sys.stdin)))
+        return _install(InstallRequest(*json.load(sys.stdin)))
     parser = PARSERS[command]()
     given, unknown = parser.parse_known_args(words)
     if unknown:
@@ -148,7 +148,7 @@ def main(command: str, words: Sequence[str]) -> int:
         require_systemd()
         if os.geteuid():
             return _sudo([command, *words])
-        return _perform(lambda: Removal(purge=given.purge), is_dry_run=given.dry_run)
+        return _perform(lambda: Uninstallation(purge=given.purge), is_dry_run=given.dry_run)
     request = _request(given)
     require_systemd()
     is_downgrade = announce() and not given.dry_run
@@ -165,7 +165,7 @@ def main(command: str, words: Sequence[str]) -> int:
     return _install(request._replace(is_confirmed=True))
 
 
-def _install(request: Request) -> int:
+def _install(request: InstallRequest) -> int:
     if os.geteuid():
         return _sudo(["install", _PIPED], json.dumps(request))
     return _perform(
@@ -175,7 +175,7 @@ def _install(request: Request) -> int:
     )
 
 
-def _request(given: argparse.Namespace) -> Request:
+def _request(given: argparse.Namespace) -> InstallRequest:
     flags = given_flags(given)
     for key in ("runtime_dir", "log_format", "ephemeral"):
         if key in flags:
@@ -202,7 +202,7 @@ def _request(given: argparse.Namespace) -> Request:
     restore = None if given.restore is None else _absolute(given.restore)
     if given.accept and restore is None:
         raise UsageError("--accept has no effect without --restore", "leave it out")
-    return Request(
+    return InstallRequest(
         flags, file, given.address, given.dry_run, uid, environ, dirs, restore, given.accept
     )
 
@@ -235,7 +235,10 @@ def _sudo(words: list[str], request: str | None = None) -> int:
 
 @queued_output()  # A terminal that is closed or paused must not hold up the plan.
 def _perform(
-    prepare: Callable[[], Installation | Removal], *, is_dry_run: bool, is_confirmed: bool = False
+    prepare: Callable[[], Installation | Uninstallation],
+    *,
+    is_dry_run: bool,
+    is_confirmed: bool = False,
 ) -> int:
     os.umask(0o022)
     os.environ["PATH"] = f"{os.environ.get('PATH', '')}:/usr/sbin:/usr/bin:/sbin:/bin"

@@ -41,7 +41,7 @@ class _Peers(NamedTuple):
     """Whether those members have the state and the journal of this node on their disks."""
 
 
-class Removal:
+class Uninstallation:
     """Removes what `parkingd install` has created, and with ``purge`` also the node's data."""
 
     def __init__(self, *, purge: bool) -> None:

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from parkingd.cli.install import service
 from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, USER, Step, run
-from parkingd.cli.install.settings import Settings, address_file, is_listening
+from parkingd.cli.install.settings import ServiceSettings, address_file, is_listening
 from parkingd.cli.install.sources import Flags
 from parkingd.cli.text.backup_summary import backup_summary, restore_summary
 from parkingd.client import Error
@@ -67,7 +67,7 @@ class Restore:
         self._node = Owner(config.cluster, config.name)
         replacement.check_fit(self._backup, self._node, (config.data_dir or DATA) / DATABASE_FILE)
 
-    def check_cookie(self, settings: Settings) -> None:
+    def check_cookie(self, settings: ServiceSettings) -> None:
         """Check a restore without the cookie (the cluster secret), which no backup contains.
 
         Raises ConfigError if a member of the car park still answers. With a new cookie, this node
@@ -88,7 +88,7 @@ class Restore:
             "machines join anew"
         )
 
-    def check_car_park(self, settings: Settings) -> None:
+    def check_car_park(self, settings: ServiceSettings) -> None:
         """Raise ConfigError if a running member shows that the backup is of another car park."""
         refuse_other_car_park(self._backup, settings)
 
@@ -142,7 +142,7 @@ def _checked(file: Path, accepted: Collection[str] = ()) -> CheckedBackup:
     return check_backup(file, Path(folder), accepted)
 
 
-def refuse_other_car_park(backup: CheckedBackup, settings: Settings) -> None:
+def refuse_other_car_park(backup: CheckedBackup, settings: ServiceSettings) -> None:
     """Raise ConfigError if a node of another lot answers."""
     name, file, lot = settings.config.name, backup.file, backup.lot
     known = [*stored_addresses(DATA), *stored_addresses(backup.copy.parent)]

@@ -22,7 +22,7 @@ from parkingd.cli.install.machine import (
     PathState,
     is_hidden,
 )
-from parkingd.cli.install.sources import Flags, Request, Source
+from parkingd.cli.install.sources import Flags, InstallRequest, Source
 from parkingd.config import Config, load_config
 from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
@@ -37,7 +37,7 @@ from parkingd.daemon.preflight import (
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
 from parkingd.errors import ConfigError, UsageError
 from parkingd.peers.discovery.local import FILE_BYTES_MAX, SUFFIX, AddressFile
-from parkingd.peers.secrets.invitation import DEFAULT_PORT, Invitation, read_invitation
+from parkingd.peers.secrets.invitation import DEFAULT_PORT, InvitationContent, read_invitation
 from parkingd.peers.secrets.keys import (
     COOKIE_RANDOM_BYTES,
     CookieSources,
@@ -70,13 +70,13 @@ _HEADER: Final = (
 )
 
 
-class Settings:
+class ServiceSettings:
     """The configuration that the service will have. Raises a LocalError if it cannot work.
 
     ``restored``: the folder with the database that will replace the present one, if any.
     """
 
-    def __init__(self, source: Source, request: Request, restored: Path | None) -> None:
+    def __init__(self, source: Source, request: InstallRequest, restored: Path | None) -> None:
         self.notes = list(source.notes)
         joining = request.flags.get("join")
         self.invitation = None if joining is None else read_invitation(str(joining))
@@ -206,7 +206,7 @@ class Settings:
             raise ConfigError(what, "give its file with --cookie-file")
         return secrets.token_hex(COOKIE_RANDOM_BYTES) if found is None else found.text
 
-    def _refuse_ineffective(self, request: Request) -> None:
+    def _refuse_ineffective(self, request: InstallRequest) -> None:
         config = self.config
         if config.data_dir is None:
             raise UsageError(
@@ -369,7 +369,7 @@ def is_listening(address: Address) -> bool:
     return False
 
 
-def _check_inviter(invitation: Invitation) -> None:
+def _check_inviter(invitation: InvitationContent) -> None:
     if any(map(is_listening, invitation.addresses)):
         return
     raise ConfigError(

@@ -19,12 +19,12 @@ from parkingd.config.options import FILE_VARIABLE
 from parkingd.errors import ConfigError, UsageError
 from parkingd.peers.secrets.invitation import read_invitation
 from parkingd.storage.disk.data_dir import DATABASE_FILE, state_home, stored_identity
-from parkingd.system.rundir import SYSTEM_DIR, Daemon, find_daemons
+from parkingd.system.rundir import SYSTEM_DIR, RunningDaemon, find_daemons
 
 type Flags = dict[str, str | bool | list[str]]
 
 
-class Request(NamedTuple):
+class InstallRequest(NamedTuple):
     """What the caller has asked for. It passes through sudo as JSON."""
 
     flags: Flags
@@ -52,7 +52,7 @@ class Source:
     folder: Path = Path("/")
     """The working directory."""
     is_service: bool = False
-    daemon: Daemon | None = None
+    daemon: RunningDaemon | None = None
     """The running trial."""
     notes: tuple[str, ...] = ()
 
@@ -64,13 +64,13 @@ class Source:
         from_file = file_layer(path, self.environ)[0] if path else {}
         return {**from_file, **environment_layer(self.environ)[0], **self.flags}
 
-    def amended(self, request: Request) -> Source:
+    def amended(self, request: InstallRequest) -> Source:
         """This source with the caller's flags and file."""
         file = request.config_file or self.config_file
         return replace(self, flags=self.flags | request.flags, config_file=file)
 
 
-def find_source(request: Request) -> Source:
+def find_source(request: InstallRequest) -> Source:
     """Find the node that the service continues. Raises a LocalError if that is ambiguous."""
     runtime_dirs = [Path(it) for it in request.runtime_dirs if Path(it) != SYSTEM_DIR]
     running = find_daemons(runtime_dirs, None)
@@ -130,7 +130,7 @@ def _records(environ: Mapping[str, str]) -> dict[tuple[str, str], Path]:
     return {(it.cluster, it.name): path for path, it in found.items() if it is not None}
 
 
-def _running_trial(daemon: Daemon) -> Source:
+def _running_trial(daemon: RunningDaemon) -> Source:
     process = Path(f"/proc/{daemon.pid}")
     try:
         words = os.fsdecode((process / "cmdline").read_bytes()).split("\0")[:-1]

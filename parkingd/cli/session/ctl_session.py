@@ -20,7 +20,7 @@ from parkingd.cli.text.error_text import by_remedy, message, shortened, wrapped
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, in_colour
 from parkingd.cli.text.streams import write_error
-from parkingd.client.control.choice import Choice
+from parkingd.client.control.choice import NodeChoice
 from parkingd.client.control.client import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
@@ -31,7 +31,14 @@ from parkingd.client.control.client import (
     Endpoint,
     timed_out,
 )
-from parkingd.client.control.retries import SAID, TRANSIENT, UNCERTAIN, Retries, Undecided, decided
+from parkingd.client.control.retries import (
+    SAID,
+    TRANSIENT,
+    UNCERTAIN,
+    Retries,
+    UndecidedDenial,
+    decided,
+)
 from parkingd.client.control.target import Target, find_endpoint, names_one_daemon
 from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import (
@@ -151,7 +158,7 @@ class Session:
         self._unreachable: Error | None = None
         self.endpoint: Endpoint | None = None
         """Where the command connects; None until that is known."""
-        self.choice: Choice | None = None
+        self.choice: NodeChoice | None = None
         """Set if the connected daemon was chosen among several."""
         self.names_one_daemon = names_one_daemon(self._target(), environ)
         """Whether the user has asked for one particular daemon."""
@@ -203,7 +210,7 @@ class Session:
                 self.note("node_chosen", choice.text, "--name selects another")
         return found.endpoint
 
-    def _must_name(self, choice: Choice) -> bool:
+    def _must_name(self, choice: NodeChoice) -> bool:
         """Whether to say which node was chosen: its response may differ from that of another node,
         or a person sees it record a change."""
         if self.wants_json or self.command == "top":  # Their output has the name.
@@ -252,7 +259,7 @@ class Session:
                 if not has_taken and self.prepare_retry(retries, error, verb, args):
                     continue
                 failure = retries.doubt if retries.doubt and error.code in TRANSIENT else error
-                if isinstance(failure, Undecided):
+                if isinstance(failure, UndecidedDenial):
                     return failure.denial
                 raise failure from None
 

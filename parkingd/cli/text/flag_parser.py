@@ -54,7 +54,7 @@ class Example(NamedTuple):
     """What the command does; empty if that is obvious."""
 
 
-class Entry(NamedTuple):
+class HelpEntry(NamedTuple):
     """One flag or argument, and what it does."""
 
     flags: str
@@ -65,7 +65,7 @@ class Section(NamedTuple):
     """Flags that belong together."""
 
     title: str
-    entries: tuple[Entry, ...]
+    entries: tuple[HelpEntry, ...]
     text: str = ""
     """An introduction that applies to all flags of the section; usually empty."""
 
@@ -172,7 +172,7 @@ class FlagParser(argparse.ArgumentParser):
         sections = []
         for group in self._action_groups:
             entries = tuple(
-                Entry(_invocation(action), action.help or "")
+                HelpEntry(_invocation(action), action.help or "")
                 for action in group._group_actions
                 if action.help is not argparse.SUPPRESS
             )

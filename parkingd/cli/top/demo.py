@@ -15,7 +15,7 @@ from parkingd.cli.top.model import (
     BUCKETS,
     Counted,
     EventPage,
-    Listed,
+    LongestStays,
     Message,
     Model,
     Moment,
@@ -122,7 +122,7 @@ def _messages() -> list[Message]:
         EventPage(NOW, numbered),
         Replicated(NOW, read(ReplicaList, _replicas())),
         Counted(NOW, _traffic()),
-        Listed(NOW, read(VehicleList, {"items": _stays()}).items),
+        LongestStays(NOW, read(VehicleList, {"items": _stays()}).items),
         _polled(0.0, received=96_900, sent=87_800, events=1_217),
     ]
 

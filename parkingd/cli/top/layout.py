@@ -92,7 +92,7 @@ class Size(NamedTuple):
 
 
 @dataclass(slots=True)
-class Frame:
+class ScreenFrame:
     """The lines of one frame, each exactly as wide as the window, and which part of each panel
     they show."""
 
@@ -102,13 +102,13 @@ class Frame:
 
 def compose(
     model: Model, ui: Ui, size: Size, now: Moment, live: tuple[Model, Moment] | None = None
-) -> Frame:
+) -> ScreenFrame:
     """One frame. ``live``: the current model and time for the header while the panels are
     paused."""
     if size.width < WIDTH_MIN or size.height < HEIGHT_MIN:
         return _too_small(size, ui.glyphs)
     if ui.help:
-        return Frame(_filled(header.help_lines(size.width, ui.glyphs), size, ui.glyphs))
+        return ScreenFrame(_filled(header.help_lines(size.width, ui.glyphs), size, ui.glyphs))
     current, current_now = live or (model, now)
     if model.lost is not None or model.is_stale(now, ui.interval_s):
         model = model.without_states()
@@ -120,7 +120,7 @@ def compose(
         top = _filled(top, Size(size.width, height), ui.glyphs)
     bottom = header.footer(ui, size.width)
     room = Size(size.width, size.height - len(top) - 1)
-    frame = Frame([])
+    frame = ScreenFrame([])
     body = _body(model, ui, room, now, frame.extents)
     if current.lost is not None:
         body = [faded(each) for each in body]
@@ -363,7 +363,7 @@ def _filled(lines: Sequence[Line], size: Size, glyphs: Glyphs) -> list[Line]:
     return full + [line(" " * size.width)] * (size.height - len(full))
 
 
-def _too_small(size: Size, glyphs: Glyphs) -> Frame:
+def _too_small(size: Size, glyphs: Glyphs) -> ScreenFrame:
     text = f"{size.width}x{size.height} is too small: {WIDTH_MIN}x{HEIGHT_MIN} at least"
     words, rows = text.split(" "), [""]
     for word in words:
@@ -372,4 +372,4 @@ def _too_small(size: Size, glyphs: Glyphs) -> Frame:
             rows.append(word)
         else:
             rows[-1] = together
-    return Frame(_filled([line(row) for row in rows], size, glyphs))
+    return ScreenFrame(_filled([line(row) for row in rows], size, glyphs))

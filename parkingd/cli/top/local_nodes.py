@@ -13,7 +13,7 @@ from parkingd.client.answers import ReplicaList, Status
 from parkingd.client.control.choice import status_of
 from parkingd.client.control.client import ControlClient, Endpoint
 from parkingd.client.errors import Error
-from parkingd.system.rundir import Daemon, find_daemons
+from parkingd.system.rundir import RunningDaemon, find_daemons
 
 STATUS_WAIT_S: Final = 1.0
 """A daemon that takes longer to report its status is passed over until the next attempt."""
@@ -56,7 +56,7 @@ class LocalNodes:
                 others = [daemon for daemon in running if daemon.socket != socket]
                 self._socket = self._successor(others) or self._socket
 
-    def _successor(self, running: Sequence[Daemon]) -> Path | None:
+    def _successor(self, running: Sequence[RunningDaemon]) -> Path | None:
         """The first daemon of the same car park that is ready, or else responds."""
         is_ready: dict[Path, bool] = {}
         for daemon in running:
@@ -65,7 +65,7 @@ class LocalNodes:
                 is_ready[daemon.socket] = status.ready
         return max(is_ready, key=is_ready.__getitem__, default=None)
 
-    def _is_same_car_park(self, daemon: Daemon, status: Status) -> bool:
+    def _is_same_car_park(self, daemon: RunningDaemon, status: Status) -> bool:
         if self.lot is None:  # The daemons of one directory discover each other.
             return daemon.socket.parent == self._socket.parent
         return status.lot is not None and status.lot.lot == self.lot
@@ -81,7 +81,7 @@ class LocalNodes:
         with ThreadPoolExecutor(len(daemons)) as threads:
             return [side for side in threads.map(self._side, daemons) if side is not None]
 
-    def _side(self, daemon: Daemon) -> Side | None:
+    def _side(self, daemon: RunningDaemon) -> Side | None:
         status = _status(daemon, SIDE_WAIT_S)
         if status is None or not self._is_same_car_park(daemon, status):
             return None
@@ -94,6 +94,6 @@ class LocalNodes:
         return Side(status, None)
 
 
-def _status(daemon: Daemon, timeout_s: float) -> Status | None:
+def _status(daemon: RunningDaemon, timeout_s: float) -> Status | None:
     document = status_of(daemon, timeout_s)
     return None if document is None else read(Status, document)

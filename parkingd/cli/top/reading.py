@@ -27,7 +27,7 @@ WARNING_ENDED: Final = "warning_ended"
 lists it at the time of the end, so that it does not seem to end a later fault."""
 
 
-class Event(Record, kw_only=False):
+class EventLine(Record, kw_only=False):
     """One line of the events panel."""
 
     seq: int
@@ -42,7 +42,7 @@ class Event(Record, kw_only=False):
     """The replicated event that this line reports."""
 
 
-class GateCars(NamedTuple):
+class CarsAtGate(NamedTuple):
     """The cars of one gate."""
 
     gate: int
@@ -61,7 +61,7 @@ class Traffic:
     grown: tuple[int | None, ...]
     """The growth in occupancy since the end of each minute, oldest minute first; None: not
     known."""
-    gates: tuple[GateCars, ...]
+    gates: tuple[CarsAtGate, ...]
     """The gates with cars, by number."""
     peak_excess: int = 0
     """By how many cars the day's peak exceeds the current occupancy. Unlike `levels`, this includes
@@ -90,20 +90,20 @@ def read_traffic(day: LastDay, now_ms: int) -> Traffic:
             hour_in.update(minute.entries)
             hour_out.update(minute.exits)
     gates = tuple(
-        GateCars(gate, hour_in[gate], hour_out[gate], day_in[gate], day_out[gate])
+        CarsAtGate(gate, hour_in[gate], hour_out[gate], day_in[gate], day_out[gate])
         for gate in sorted(day_in.keys() | day_out.keys())
     )
     ends_ms = (numbers[-1] + 1) * day.slot_ms
     return Traffic(ends_ms, tuple(day.grown(now_ms)), gates, day.peak_excess)
 
 
-def read_event(item: Mapping[str, Any], arrived_ms: int) -> Event:
+def read_event(item: Mapping[str, Any], arrived_ms: int) -> EventLine:
     """One event. An event without a readable time gets the time of its arrival."""
     at_ms = read_time_ms(item.get("time"), arrived_ms)
     if item.get("type") == WARNING_ENDED:
         at_ms -= WARNING_DEBOUNCE_MS
     phrases = {"phrase": phrase_of(item), "masked_phrase": phrase_of(item, is_masked=True)}
-    return read(Event, {**item, "at_ms": at_ms, **phrases})
+    return read(EventLine, {**item, "at_ms": at_ms, **phrases})
 
 
 def read_time_ms(text: object, default_ms: int) -> int:

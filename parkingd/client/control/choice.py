@@ -14,17 +14,17 @@ from typing import Final, NamedTuple
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
 from parkingd.formats.documents.document_values import Document
-from parkingd.system.rundir import Daemon, lock_holder
+from parkingd.system.rundir import RunningDaemon, lock_holder
 
 PROBE_S_MAX: Final = 1.0
 """One of several daemons is passed over if it does not report its status within this time."""
 
 
-class Choice(NamedTuple):
+class NodeChoice(NamedTuple):
     """One of the local nodes of a car park."""
 
-    daemon: Daemon
-    among: list[Daemon]
+    daemon: RunningDaemon
+    among: list[RunningDaemon]
     isolated: list[str]
     """The nodes that `isolate` cuts off. While there are any, the records may differ."""
 
@@ -34,7 +34,7 @@ class Choice(NamedTuple):
         text = f"using {self.daemon.name}, one of {len(self.among)} nodes here"
         return f"{text} (isolated: {', '.join(self.isolated)})" if self.isolated else text
 
-    def next(self) -> Choice:
+    def next(self) -> NodeChoice:
         """The choice of the following node, or else of the first."""
         following = (self.among.index(self.daemon) + 1) % len(self.among)
         return self._replace(daemon=self.among[following])
@@ -45,7 +45,7 @@ class Choice(NamedTuple):
         return any(running.issubset(it) for it in groups)
 
 
-def choose(daemons: list[Daemon], timeout_s: float) -> Choice | None:
+def choose(daemons: list[RunningDaemon], timeout_s: float) -> NodeChoice | None:
     """Choose one of several daemons: the first that is ready, or else the first that responds.
     Returns None if they may belong to different lots. A daemon that reports no lot is assumed to
     share the lot of the others in its directory, because they discover each other there."""
@@ -57,10 +57,10 @@ def choose(daemons: list[Daemon], timeout_s: float) -> Choice | None:
     if not statuses or len(known_lots) + len(folders_without_lot) > 1:
         return None
     isolated = [it.name for it in statuses if statuses[it].get("isolated_s") is not None]
-    return Choice(max(statuses, key=lambda it: statuses[it]["ready"]), daemons, isolated)
+    return NodeChoice(max(statuses, key=lambda it: statuses[it]["ready"]), daemons, isolated)
 
 
-def status_of(daemon: Daemon, timeout_s: float) -> Document | None:
+def status_of(daemon: RunningDaemon, timeout_s: float) -> Document | None:
     """The status of this daemon; None if it does not report one in time."""
     try:
         with closing(ControlClient.connect(daemon.socket, timeout_s)) as client:

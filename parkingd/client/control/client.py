@@ -22,15 +22,15 @@ from pathlib import Path
 from stat import S_ISSOCK
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from parkingd.client.control.connection import Connection
+from parkingd.client.control.connection import ControlConnection
 from parkingd.client.errors import Error
 from parkingd.core.remarks import Coded
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control.control_wire import (
     DEADLINE_MS_MAX,
     REQUEST_BYTES_MAX,
-    Reply,
-    Request,
+    ControlRequest,
+    ReplyPage,
     decode_reply,
     encode_request,
 )
@@ -92,7 +92,7 @@ class ControlClient:
         endpoint: Endpoint,
         node: str,
         timeout_s: float,
-        connection: Connection | HttpConnection,
+        connection: ControlConnection | HttpConnection,
     ) -> None:
         self.node = node
         self.endpoint = endpoint
@@ -114,7 +114,7 @@ class ControlClient:
         if len(os.fsencode(endpoint)) > PATH_BYTES_MAX:
             raise UsageError(f"{endpoint} is too long for a socket path")
         _require_daemon(endpoint, name, time.monotonic() + min(timeout_s, START_WAIT_S_MAX))
-        return cls(endpoint, name, timeout_s, Connection(endpoint))
+        return cls(endpoint, name, timeout_s, ControlConnection(endpoint))
 
     @property
     def is_current(self) -> bool:
@@ -153,20 +153,20 @@ class ControlClient:
         self._next_id += 1
         now_ms = boot_ms()
         first_ms = now_ms if first_ms is None else first_ms
-        request = Request(id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
+        request = ControlRequest(id_, verb, args, deadline_ms, now_ms + deadline_ms, first_ms)
         frame = checked_frame(request)
         self._last_frame = frame
         self._connection.send(frame, timeout_s, self.is_wanted)
         return id_
 
-    def receive(self, until_s: float) -> Reply:
+    def receive(self, until_s: float) -> ReplyPage:
         """The next page of any reply. ``until_s`` is a `time.monotonic` deadline.
 
         After `CODE_DAEMON_STOPPED` the client must reconnect, even if the daemon has restarted.
         """
         return successful(self._next_reply(until_s))
 
-    def _next_reply(self, until_s: float) -> Reply:
+    def _next_reply(self, until_s: float) -> ReplyPage:
         """The next page, which may be an error reply. Raises Error if none arrives."""
         connection = self._connection
         frame = connection.take()
@@ -192,11 +192,11 @@ class ControlClient:
             ControlClient.on_zone(reply.zone)
         return reply
 
-    def page(self, id_: int, until_s: float) -> Reply:
+    def page(self, id_: int, until_s: float) -> ReplyPage:
         """The next page of the reply to this request."""
         return self.page_of((id_,), until_s)
 
-    def page_if_any(self, id_: int, until_s: float) -> Reply | None:
+    def page_if_any(self, id_: int, until_s: float) -> ReplyPage | None:
         """Like `page`, but None if nothing has arrived by ``until_s``: for a wait in slices."""
         try:
             return self.page(id_, until_s)
@@ -205,7 +205,7 @@ class ControlClient:
                 raise
             return None
 
-    def page_of(self, ids: Container[int], until_s: float) -> Reply:
+    def page_of(self, ids: Container[int], until_s: float) -> ReplyPage:
         """The next page of the reply to any of these requests. Replies to other requests, errors
         included, are discarded: their callers have given up."""
         while True:
@@ -254,7 +254,7 @@ class ControlClient:
                 self._connection.withdraw(self._last_frame)
 
 
-def checked_frame(request: Request) -> bytes:
+def checked_frame(request: ControlRequest) -> bytes:
     """The encoded request. Raises UsageError for invalid Unicode, an integer of more than 64 bits,
     or a size above 64 KiB."""
     try:
@@ -288,12 +288,12 @@ def timed_out(node: str) -> Error:
     return Error(CODE_TIMED_OUT, f"{node} did not answer in time")
 
 
-def items_of(page: Reply) -> list[Document]:
+def items_of(page: ReplyPage) -> list[Document]:
     """The rows of a page as items; empty for a reply without rows."""
     return page_items(page.kind, page.body)
 
 
-def document_of(page: Reply, items: list[Document]) -> Document:
+def document_of(page: ReplyPage, items: list[Document]) -> Document:
     """The complete reply, built from its last page and the items of all its pages."""
     body = dict(page.body)
     for column in SPARSE_COLUMNS:
@@ -303,14 +303,14 @@ def document_of(page: Reply, items: list[Document]) -> Document:
     return envelope(page.kind, page.node, page.at_ms, body)
 
 
-def successful(reply: Reply) -> Reply:
+def successful(reply: ReplyPage) -> ReplyPage:
     """The reply itself. Raises Error if it is an error reply."""
     if reply.kind == "Error":
         raise error_in(reply)
     return reply
 
 
-def error_in(reply: Reply) -> Error:
+def error_in(reply: ReplyPage) -> Error:
     """The error that the daemon reports in this reply."""
     code, reason, hint = (str(reply.body.get(key, "")) for key in ("code", "reason", "hint"))
     if remark := reply.body.get("remark"):

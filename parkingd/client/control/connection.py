@@ -3,8 +3,8 @@
 It does not use libzmq: loading that library takes a quarter of the run time of a one-shot command,
 and its I/O thread must be woken twice per request.
 
-There is no background thread, so I/O happens only during a call. `Connection.send` therefore blocks
-briefly if the daemon is not reading. If the daemon stalls for longer, a later call sends the
+There is no background thread, so I/O happens only during a call. `ControlConnection.send` therefore
+blocks briefly if the daemon is not reading. If the daemon stalls for longer, a later call sends the
 request, unless it was withdrawn.
 
 A connection that closes before the handshake completes is reopened, because a daemon that was
@@ -30,7 +30,7 @@ RECONNECT_S: Final = 0.05
 """The delay between connection attempts."""
 
 SEND_WAIT_S: Final = 0.25
-"""How long `Connection.send` blocks before it considers the daemon stalled."""
+"""How long `ControlConnection.send` blocks before it considers the daemon stalled."""
 
 NO_SIGNAL: Final = int(getattr(socket, "MSG_NOSIGNAL", 0))
 """With this flag, a write to a closed connection fails instead of raising SIGPIPE."""
@@ -40,7 +40,7 @@ def _always() -> bool:
     return True
 
 
-class Connection:
+class ControlConnection:
     """One connection to a control socket. It starts connecting on construction. Raises OSError if
     no socket can be created."""
 

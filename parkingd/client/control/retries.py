@@ -35,7 +35,7 @@ PAUSE_S_MAX: Final = 0.5
 """The bounds of the exponential backoff between attempts."""
 
 
-class Undecided(Error):
+class UndecidedDenial(Error):
     """A denial that only means that no node has decided in time."""
 
     def __init__(self, denial: Document) -> None:
@@ -48,7 +48,7 @@ def decided(answer: Document) -> Document:
     """The answer itself. Raises Undecided."""
     is_decision = answer["kind"] == "Decision" and WARNING_UNKNOWN_MODE not in answer["warnings"]
     if is_decision and answer["reason"] in (*UNDECIDED, Denial.DRAINING):
-        raise Undecided(answer)
+        raise UndecidedDenial(answer)
     return answer
 
 
@@ -69,7 +69,9 @@ class Retries:
         """Note a failed attempt, and return whether to make another; if so, after a pause.
         ``client``: the connection of the attempt, if it had one. ``repeated``: the codes after
         which this request may be repeated."""
-        if error.code in UNCERTAIN or (isinstance(error, Undecided) and error.code in UNDECIDED):
+        if error.code in UNCERTAIN or (
+            isinstance(error, UndecidedDenial) and error.code in UNDECIDED
+        ):
             self.doubt = error
         if not self._is_wanted():
             return False

@@ -13,13 +13,13 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from parkingd.client.control.choice import Choice, choose
+from parkingd.client.control.choice import NodeChoice, choose
 from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Endpoint
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.system.rundir import (
     SYSTEM_DIR,
-    Daemon,
+    RunningDaemon,
     check_name,
     dirs_of_all_users,
     find_daemons,
@@ -45,21 +45,21 @@ class Target(NamedTuple):
     control: str | None = None
 
 
-class Found(NamedTuple):
+class FoundDaemon(NamedTuple):
     """The daemon that a client addresses."""
 
     endpoint: Endpoint
-    choice: Choice | None = None
+    choice: NodeChoice | None = None
     """Set if the daemon is one of several, and the client has named none."""
 
 
 def find_endpoint(
     given: Target, environ: Mapping[str, str], timeout_s: float, *, may_choose: bool = True
-) -> Found:
+) -> FoundDaemon:
     """Where to connect. Choosing among several takes at
     most half of ``timeout_s``. Raises Error if there is none, UsageError and ConfigError."""
     if control := given.control or (not given.name and environ.get("PARKINGD_CONTROL")):
-        return Found(_named_endpoint(control, environ, may_choose=may_choose))
+        return FoundDaemon(_named_endpoint(control, environ, may_choose=may_choose))
     name = given.name or environ.get("PARKINGD_NAME") or None
     cluster = given.cluster or environ.get("PARKINGD_CLUSTER") or None
     directories = places(given.runtime_dir, environ)
@@ -69,10 +69,10 @@ def find_endpoint(
     running = find_daemons(directories, cluster)
     matching = [daemon for daemon in running if name is None or daemon.name == name]
     if len(matching) == 1:
-        return Found(matching[0].socket)
+        return FoundDaemon(matching[0].socket)
     if matching:
         if name is None and may_choose and (choice := choose(matching, timeout_s / 2)):
-            return Found(choice.daemon.socket, choice)
+            return FoundDaemon(choice.daemon.socket, choice)
         listed = "\n".join(f"  {daemon.name}  in cluster {daemon.cluster}" for daemon in matching)
         what = "daemons run here" if name is None else f"daemons named {name} run here"
         raise UsageError(f"{len(matching)} {what}:\n{listed}", _disambiguation_hint(matching))
@@ -118,7 +118,7 @@ def _named_endpoint(control: str, environ: Mapping[str, str], *, may_choose: boo
     return Path(control.removeprefix("ipc://")).absolute()
 
 
-def _disambiguation_hint(matching: list[Daemon]) -> str:
+def _disambiguation_hint(matching: list[RunningDaemon]) -> str:
     if len({daemon.name for daemon in matching}) == len(matching):
         return "choose one with --name"
     if len({daemon.cluster for daemon in matching}) == len(matching):
@@ -130,7 +130,7 @@ def _no_daemon(
     who: str,
     name: str | None,
     cluster: str | None,
-    running: list[Daemon],
+    running: list[RunningDaemon],
     directories: list[Path],
 ) -> Error:
     who += f" of cluster {cluster}" if cluster else ""
@@ -153,7 +153,9 @@ def _no_daemon(
     return Error(CODE_NO_DAEMON, f"{who} is running here", hint)
 
 
-def _of_another_user(name: str | None, cluster: str | None, searched: list[Path]) -> Daemon | None:
+def _of_another_user(
+    name: str | None, cluster: str | None, searched: list[Path]
+) -> RunningDaemon | None:
     """A daemon that root can see in the runtime directory of a user, after a default search."""
     if os.geteuid() or SYSTEM_DIR not in searched:
         return None

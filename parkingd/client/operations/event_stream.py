@@ -19,7 +19,7 @@ from typing import Final
 from parkingd.client.control.client import CODE_TIMED_OUT
 from parkingd.client.control.retries import TRANSIENT
 from parkingd.client.errors import Error
-from parkingd.client.operations.journal_pages import PAGE_EVENTS, JournalPages, Page, Reader
+from parkingd.client.operations.journal_pages import PAGE_EVENTS, JournalPage, JournalPages, Reader
 from parkingd.formats.documents.document_values import API, Document
 from parkingd.formats.documents.time_corrections import wall_ms_of
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
@@ -67,7 +67,7 @@ def follow(journal: JournalPages, start: Cursor, reconnect_s: float) -> Iterator
         yield events
 
 
-def with_missed(page: Page) -> list[Document]:
+def with_missed(page: JournalPage) -> list[Document]:
     """The events of the page, with one of the type ``missed`` wherever it lacks some.
 
     Its ``seq`` is that of the last missed event, so a reader can resume after it. A ``count`` of 0
@@ -139,7 +139,7 @@ class _Outage:
         time.sleep(self._retry_s)
         self._retry_s = min(2 * self._retry_s, RETRY_S_MAX)
 
-    def end(self, page: Page, position: Cursor) -> None:
+    def end(self, page: JournalPage, position: Cursor) -> None:
         """Record that a node has replied to the request for this position."""
         if self._until_s is not None:
             if position.journal in ("", page.journal):

@@ -50,7 +50,7 @@ class Selection(NamedTuple):
         return {"after": after and after.seq, "limit": limit, "wait": wait_s} | chosen
 
 
-class Page(NamedTuple):
+class JournalPage(NamedTuple):
     """One reply from the daemon. ``missed`` counts the expired events before its first one."""
 
     events: list[Document]
@@ -73,7 +73,7 @@ class Page(NamedTuple):
     """See `document_shapes.EventList`."""
 
 
-def page_of(answer: Document, after: Cursor | None) -> Page:
+def page_of(answer: Document, after: Cursor | None) -> JournalPage:
     """The answer of the verb `journal` to a request for the events after this position."""
     node, at, last, journal = answer["node"], answer["at"], answer["last"], answer["journal"]
     if after is None or not after.journal:
@@ -85,7 +85,7 @@ def page_of(answer: Document, after: Cursor | None) -> Page:
     shared = {"api": API, "kind": "Event", "node": node, "at": at}
     events = [shared | item for item in answer["items"]]
     notes = answer.get("known_since"), answer.get("holes", ()), answer.get("gaps", ())
-    return Page(events, start, end, answer["missed"], last, journal, node, at, *notes)
+    return JournalPage(events, start, end, answer["missed"], last, journal, node, at, *notes)
 
 
 class Reader(Protocol):
@@ -115,15 +115,15 @@ class Reader(Protocol):
 class JournalScan:
     """Reads the events that a journal already has."""
 
-    def __init__(self, ask: Callable[[Cursor | None, int, int], Page]) -> None:
+    def __init__(self, ask: Callable[[Cursor | None, int, int], JournalPage]) -> None:
         """``ask(after, limit, wait_s)`` fetches one page."""
         self._ask = ask
 
-    def end(self) -> Page:
+    def end(self) -> JournalPage:
         """An empty page at the end of the journal."""
         return self._ask(None, 1, 0)
 
-    def pages(self, after: int, end: Page) -> Iterator[Page]:
+    def pages(self, after: int, end: JournalPage) -> Iterator[JournalPage]:
         """The pages from the sequence number ``after`` up to `end`."""
         while True:
             page = self._ask(Cursor("", after), PAGE_EVENTS, 0)
@@ -134,7 +134,7 @@ class JournalScan:
                 return
             after = page.end.seq
 
-    def newest(self, count: int, end: Page) -> Iterator[Page]:
+    def newest(self, count: int, end: JournalPage) -> Iterator[JournalPage]:
         """The newest ``count`` events up to `end`, as one page.
 
         Holds at most ``count`` matches in memory, and searches the end of the journal first.
@@ -153,7 +153,7 @@ class JournalScan:
             window *= WINDOW_GROWTH
 
 
-def _before(end: Page, count: int) -> int:
+def _before(end: JournalPage, count: int) -> int:
     """The sequence number before the last ``count`` events."""
     after = end.last - count
     for before_gap, gap_end in reversed(end.gaps):
@@ -175,7 +175,7 @@ class JournalPages(JournalScan):
         self.corrects_times = False
         """Whether to correct the timestamps that came from a wrong clock."""
 
-    def fetch(self, after: Cursor | None, limit: int, wait_s: int) -> Page:
+    def fetch(self, after: Cursor | None, limit: int, wait_s: int) -> JournalPage:
         """One page. The daemon waits up to ``wait_s`` for its first event."""
         until_s = time.monotonic() + wait_s + self.reader.timeout_s
         self._client = client = self.reader.connect()

@@ -4,7 +4,7 @@ import time
 from typing import Any, Final
 
 from parkingd.client.answers import Digest, Wait
-from parkingd.client.control.choice import Choice
+from parkingd.client.control.choice import NodeChoice
 from parkingd.client.control.client import CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
@@ -14,7 +14,7 @@ COMPARE_PAUSE_S: Final = 0.2
 """The pause between two comparisons of the checksums."""
 
 
-def await_equal(ask: Ask, choice: Choice, args: dict[str, Any], answer: Wait) -> Wait:
+def await_equal(ask: Ask, choice: NodeChoice, args: dict[str, Any], answer: Wait) -> Wait:
     """Extend a `wait` for ``synced`` until all running local nodes have equal checksums.
 
     A node cannot tell a stopped member from one that is cut off, and so calls itself synced in a

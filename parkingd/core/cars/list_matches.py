@@ -8,14 +8,14 @@ Invariants: the matches depend only on which plates are listed, and a reading th
 match has the same match under every wider setting.
 """
 
-from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.cars.rights import rights_of
 from parkingd.core.lot.registers import DAMAGED, LOOK_ALIKES, OFF
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import EDIT_COST
 
 
-def matches_of(plates: PlateList, reading: str, setting: str) -> list[str]:
+def matches_of(plates: PlateListState, reading: str, setting: str) -> list[str]:
     """The other listed plates that a reading matches under this value of ``near-match``. The
     reading can count as a plate only if that is the sole match."""
     if setting == OFF or is_unreadable(reading):
@@ -30,7 +30,7 @@ def matches_of(plates: PlateList, reading: str, setting: str) -> list[str]:
     return list(similar)
 
 
-def similar_blocked(plates: PlateList, reading: str, now_ms: int) -> list[str]:
+def similar_blocked(plates: PlateListState, reading: str, now_ms: int) -> list[str]:
     """The blocked plates that a reading is like, whatever the setting, the most similar first. A
     reading whose own entry is in effect is no misreading, and is like none."""
     if is_unreadable(reading) or rights_of(plates, reading, now_ms).in_effect:

@@ -11,7 +11,7 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from parkingd.core.cars.tickets import KNOWN_FIELDS, PERSON, Ticket, precedence
-from parkingd.core.events.terms import Booking
+from parkingd.core.events.terms import BookedPeriod
 from parkingd.core.lot.groups import is_same_group
 from parkingd.core.remarks import Coded
 
@@ -135,7 +135,9 @@ def cancelled(entries: Sequence[Ticket], group: str, starts: Collection[int]) ->
 
 def as_booking(ticket: Ticket) -> Ticket:
     """The entry that a request with ``only_group`` writes."""
-    return checked(ticket._replace(booking=Booking(ticket.group, ticket.start, ticket.until_ms)))
+    return checked(
+        ticket._replace(booking=BookedPeriod(ticket.group, ticket.start, ticket.until_ms))
+    )
 
 
 def imported(

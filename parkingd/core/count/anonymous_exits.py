@@ -21,7 +21,7 @@ from parkingd.core.count.history import VisitHistory
 from parkingd.core.count.rules import NO_COUNT, Rules
 from parkingd.core.count.sorted_lists import contains, first_after, remove
 from parkingd.core.count.stack import VisitStack
-from parkingd.core.count.visits import Evidence, FinishedVisit, Kind, UnmatchedExit, Visit
+from parkingd.core.count.visits import Evidence, ExitWithoutStay, FinishedVisit, Kind, Visit
 from parkingd.core.lot.horizon import Horizon
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
@@ -45,7 +45,7 @@ class UnexplainedExits(NamedTuple):
     """The exits since the count by hand that have taken no car, in time order."""
 
     unreadable: Sequence[HybridTime] = ()
-    readable: Sequence[UnmatchedExit] = ()
+    readable: Sequence[ExitWithoutStay] = ()
 
 
 class AnonymousExits:
@@ -116,7 +116,7 @@ class AnonymousExits:
         self.known_departures += self._departures(gained) - self._departures(lost)
         for item in lost:
             match item:
-                case UnmatchedExit():
+                case ExitWithoutStay():
                     self._assignment.remove_exit(item.end)
                 case Visit(end=0, kind=Kind.VISITOR):
                     self._stack_at(item.start).remove_visit(item)
@@ -124,7 +124,7 @@ class AnonymousExits:
                     self._assignment.remove_window(window)
         for item in gained:
             match item:
-                case UnmatchedExit():
+                case ExitWithoutStay():
                     self._assignment.add_exit(item.end)
                 case Visit(end=0, kind=Kind.VISITOR):
                     self._stack_at(item.start).add_visit(item)
@@ -204,7 +204,7 @@ class AnonymousExits:
         """The number of these visits that were part of the count by hand, and have ended since."""
         if (time := self._count_time) == NO_COUNT.time:
             return 0
-        visits = (it for it in items if it.end > time and not isinstance(it, UnmatchedExit))
+        visits = (it for it in items if it.end > time and not isinstance(it, ExitWithoutStay))
         spanning = (it for it in visits if it.start <= time)
         return len(
             [it for it in spanning if isinstance(it, FinishedVisit) or it.was_counted_by_hand]

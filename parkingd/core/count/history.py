@@ -8,7 +8,7 @@ from operator import attrgetter
 from parkingd.core.count.expiry import StayLengths
 from parkingd.core.count.pairing import Pair, Pairing
 from parkingd.core.count.sorted_lists import insert, remove
-from parkingd.core.count.visits import Evidence, FinishedVisit, Kind, UnmatchedExit, Visit
+from parkingd.core.count.visits import Evidence, ExitWithoutStay, FinishedVisit, Kind, Visit
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
 
@@ -23,7 +23,7 @@ class VisitHistory:
         """The open visits whose plate could not be read."""
         self.replaced: list[tuple[HybridTime, Visit]] = []
         """(end, visit) for each visit that a later entry or a removal has replaced."""
-        self.anonymous: list[UnmatchedExit] = []
+        self.anonymous: list[ExitWithoutStay] = []
         """The exits that have neither their own stay nor a similar one."""
         self.finished: list[FinishedVisit] = []
         """The finished visits. A visit that is paired with the exit of a similar plate is among
@@ -73,12 +73,12 @@ class VisitHistory:
         return merge(self.finished, self.anonymous, replaced, paired, key=attrgetter("end"))
 
     def _insert(self, item: Evidence) -> None:
-        if not isinstance(item, UnmatchedExit):
+        if not isinstance(item, ExitWithoutStay):
             insert(self.entry_times, item.start)
         if not isinstance(item, Visit):
             insert(self.exit_times[item.gate], item.end)
         match item:
-            case UnmatchedExit():
+            case ExitWithoutStay():
                 insert(self.anonymous, item)
             case FinishedVisit():
                 insert(self.finished, item)
@@ -92,12 +92,12 @@ class VisitHistory:
                 insert(self.replaced, (item.end, item))
 
     def _delete(self, item: Evidence) -> None:
-        if not isinstance(item, UnmatchedExit):
+        if not isinstance(item, ExitWithoutStay):
             remove(self.entry_times, item.start)
         if not isinstance(item, Visit):
             remove(self.exit_times[item.gate], item.end)
         match item:
-            case UnmatchedExit():
+            case ExitWithoutStay():
                 remove(self.anonymous, item)
             case FinishedVisit():
                 remove(self.finished, item)

@@ -7,34 +7,34 @@ connected to it by shared candidates, so only those choose again.
 Invariant: the pairs depend on the sets of visits and exits, and not on the order of the changes.
 """
 
-from parkingd.core.count.visits import UnmatchedExit, Visit
+from parkingd.core.count.visits import ExitWithoutStay, Visit
 from parkingd.core.events.erased import is_erased
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import CompactIndex
 from parkingd.core.time.ids import HYBRID_MAX
 
-type Pair = tuple[Visit, UnmatchedExit]
+type Pair = tuple[Visit, ExitWithoutStay]
 
 
 class Pairing:
     """The pairs of a changing set of visits and exits."""
 
     def __init__(self) -> None:
-        self.exit_of: dict[Visit, UnmatchedExit] = {}
+        self.exit_of: dict[Visit, ExitWithoutStay] = {}
         """Visit -> the exit that is paired with it; read only, and valid after `update`."""
-        self._visits, self._exits = CompactIndex[Visit](), CompactIndex[UnmatchedExit]()
-        self._distances: dict[Visit | UnmatchedExit, dict[Visit | UnmatchedExit, int]] = {}
+        self._visits, self._exits = CompactIndex[Visit](), CompactIndex[ExitWithoutStay]()
+        self._distances: dict[Visit | ExitWithoutStay, dict[Visit | ExitWithoutStay, int]] = {}
         """The graph of candidates. Each edge connects an exit and a visit."""
-        self._changed: set[Visit | UnmatchedExit] = set()
+        self._changed: set[Visit | ExitWithoutStay] = set()
         self._latest_exit = 0
         self.searches = 0
         """The number of searches for similar plates so far, which are the slow step; read only."""
 
-    def add(self, item: Visit | UnmatchedExit) -> None:
+    def add(self, item: Visit | ExitWithoutStay) -> None:
         """Add a visit or an exit."""
         if is_unreadable(item.plate) or is_erased(item.plate):
             return
-        if isinstance(item, UnmatchedExit):
+        if isinstance(item, ExitWithoutStay):
             self._exits.add(item)
             self._latest_exit = max(self._latest_exit, item.end)
             self.searches += 1
@@ -47,13 +47,13 @@ class Pairing:
             for exit_, distance in self._exits.like(item.plate):
                 self._connect(exit_, item, distance)
 
-    def _connect(self, exit_: UnmatchedExit, visit: Visit, distance: int) -> None:
+    def _connect(self, exit_: ExitWithoutStay, visit: Visit, distance: int) -> None:
         if visit.start < exit_.end <= (visit.end or HYBRID_MAX):
             self._distances.setdefault(exit_, {})[visit] = distance
             self._distances.setdefault(visit, {})[exit_] = distance
             self._changed.add(exit_)
 
-    def remove(self, item: Visit | UnmatchedExit) -> None:
+    def remove(self, item: Visit | ExitWithoutStay) -> None:
         """Remove a visit or an exit."""
         index = self._visits if isinstance(item, Visit) else self._exits
         index.discard(item)
@@ -72,7 +72,7 @@ class Pairing:
         visits = (it for it in affected if isinstance(it, Visit))
         old = {(it, self.exit_of.pop(it)) for it in visits if it in self.exit_of}
         new: set[Pair] = set()
-        for exit_ in sorted(it for it in affected if isinstance(it, UnmatchedExit)):
+        for exit_ in sorted(it for it in affected if isinstance(it, ExitWithoutStay)):
             free = [
                 (distance, -it.start, it)
                 for it, distance in self._distances.get(exit_, {}).items()

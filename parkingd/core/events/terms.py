@@ -44,7 +44,7 @@ _DASH: Final = re.compile("\\s*(?:[-\N{EN DASH}]|\\bto\\b)\\s*")
 _CLOCK: Final = re.compile(r"([0-9]{1,2})(?:[:.]([0-5][0-9]))?")
 
 
-class Booking(NamedTuple):
+class BookedPeriod(NamedTuple):
     """The group and the wall milliseconds that a booking asked for. Its start names the booking."""
 
     group: str
@@ -67,7 +67,7 @@ class Terms(NamedTuple):
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
     """Whose ticket it is. No rule depends on it."""
-    booking: Booking | None = None
+    booking: BookedPeriod | None = None
     """What the entry asked for, if it is a booking. Read it through `Ticket.booked`."""
     block_source: str = ""
     """The owner of a block: see `Ticket.owner`. In storage, an owner also marks a ticket or a block

@@ -20,7 +20,7 @@ _DATE: Final = re.compile(r"(20[0-9]{2})-([0-9]{1,2})-([0-9]{1,2})")
 _STORED_PERIOD: Final = re.compile(r"([0-9a-f]{4})(?:-([0-9a-f]{4}))?")
 
 
-class Period(NamedTuple):
+class HolidayPeriod(NamedTuple):
     """Consecutive holidays. Both days are included."""
 
     first: int
@@ -30,18 +30,18 @@ class Period(NamedTuple):
 class Holidays(NamedTuple):
     """A set of days."""
 
-    periods: tuple[Period, ...] = ()
+    periods: tuple[HolidayPeriod, ...] = ()
     """Ascending. No two overlap or touch."""
 
     @classmethod
-    def joined(cls, periods: Iterable[Period]) -> Holidays:
+    def joined(cls, periods: Iterable[HolidayPeriod]) -> Holidays:
         """The days of all these periods."""
-        merged: list[Period] = []
+        merged: list[HolidayPeriod] = []
         for first, last in sorted(periods):
             if merged and first <= merged[-1].last + 1:
                 merged[-1] = merged[-1]._replace(last=max(last, merged[-1].last))
             else:
-                merged.append(Period(first, last))
+                merged.append(HolidayPeriod(first, last))
         return cls(tuple(merged))
 
     @classmethod
@@ -56,7 +56,7 @@ class Holidays(NamedTuple):
     def of(cls, stored: int | str) -> Holidays:
         """The days in the register. An invalid period is ignored."""
         found = filter(None, map(_STORED_PERIOD.fullmatch, str(stored).split(",")))
-        periods = (Period(int(it[1], 16), int(it[2] or it[1], 16)) for it in found)
+        periods = (HolidayPeriod(int(it[1], 16), int(it[2] or it[1], 16)) for it in found)
         return cls.joined(it for it in periods if it.first <= it.last)
 
     @property
@@ -85,35 +85,35 @@ class Holidays(NamedTuple):
     def since(self, today: int) -> Holidays:
         """The days from this one on."""
         periods = self.not_over(today).periods
-        return Holidays(tuple(Period(max(first, today), last) for first, last in periods))
+        return Holidays(tuple(HolidayPeriod(max(first, today), last) for first, last in periods))
 
     def without(self, other: Holidays) -> Holidays:
         """The days that the other set lacks."""
         return Holidays(tuple(part for it in self.periods for part in other._gaps_in(it)))
 
-    def _gaps_in(self, period: Period) -> Iterator[Period]:
+    def _gaps_in(self, period: HolidayPeriod) -> Iterator[HolidayPeriod]:
         start = period.first
         for first, last in self.periods:
             if start < first <= period.last:
-                yield Period(start, first - 1)
+                yield HolidayPeriod(start, first - 1)
             if first <= period.last:
                 start = max(start, last + 1)
         if start <= period.last:
-            yield Period(start, period.last)
+            yield HolidayPeriod(start, period.last)
 
     def _written(self, write_day: Callable[[int], str], between: str) -> str:
         items = (between.join(map(write_day, dict.fromkeys(it))) for it in self.periods)
         return ",".join(items) or NO_HOLIDAYS
 
 
-def _period(item: str) -> Period:
+def _period(item: str) -> HolidayPeriod:
     days = [_day(it) for it in item.split("..")]
     if len(days) > 2 or -1 in days:
         reason = f"{item[:40]!r} is not a date or a range of dates, as in {EXAMPLE_HOLIDAYS}"
         raise ValueError(Coded(reason, "invalid_holidays"))
     if days[0] > days[-1]:
         raise ValueError(Coded(f"{item!r} ends before it begins", "invalid_holidays"))
-    return Period(days[0], days[-1])
+    return HolidayPeriod(days[0], days[-1])
 
 
 def _day(text: str) -> int:

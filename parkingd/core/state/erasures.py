@@ -7,7 +7,7 @@ argument ``now`` is the last time of that clock. `core.events.erased` defines wh
 
 from collections.abc import Iterable
 
-from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.cars.stays import Stays
 from parkingd.core.events.erased import (
     erased_by,
@@ -25,7 +25,7 @@ from parkingd.core.time.ids import HybridTime
 class Erasures:
     """The progress of the erasures in one replica."""
 
-    def __init__(self, stays: Stays, plate_list: PlateList, metadata: LotMetadata) -> None:
+    def __init__(self, stays: Stays, plate_list: PlateListState, metadata: LotMetadata) -> None:
         self._stays, self._plate_list, self._metadata = stays, plate_list, metadata
         self._capped: dict[str, Event] = {}
         """Erased key -> its register, if that was later than the local clock."""

@@ -19,7 +19,7 @@ from collections.abc import Mapping, Sequence
 from itertools import chain, product
 from typing import Final, NamedTuple
 
-from parkingd.core.count.visits import UnmatchedExit
+from parkingd.core.count.visits import ExitWithoutStay
 from parkingd.core.plates.normalization import without_region
 from parkingd.core.plates.similarity import may_be_misreadings
 from parkingd.core.state.quotas import QueuedCar
@@ -34,11 +34,11 @@ class MisreadCars:
     """Finds the cars that may have left under a misreading. It compares each pair only once."""
 
     def __init__(self) -> None:
-        self._exits: set[UnmatchedExit] = set()
+        self._exits: set[ExitWithoutStay] = set()
         self._cars: set[tuple[HybridTime, str]] = set()
-        self._pairs: list[tuple[UnmatchedExit, tuple[HybridTime, str]]] = []
+        self._pairs: list[tuple[ExitWithoutStay, tuple[HybridTime, str]]] = []
 
-    def find(self, queued: Sequence[QueuedCar], readable: Sequence[UnmatchedExit]) -> set[str]:
+    def find(self, queued: Sequence[QueuedCar], readable: Sequence[ExitWithoutStay]) -> set[str]:
         """The plates of these cars that have left. In time order, each exit takes the oldest
         earlier car that it resembles, and that no other exit has taken."""
         cars = {(it.came, it.plate) for it in queued} if readable else set()
@@ -52,7 +52,7 @@ class MisreadCars:
             if came < exit_.end and may_be_misreadings(*map(without_region, (exit_.plate, plate)))
         }
         self._exits, self._cars, self._pairs = exits, cars, sorted(pairs)
-        taken: dict[str, UnmatchedExit] = {}
+        taken: dict[str, ExitWithoutStay] = {}
         for exit_, (_, plate) in self._pairs:
             if exit_ not in taken.values():
                 taken.setdefault(plate, exit_)

@@ -18,7 +18,7 @@ Invariant: unless it is behind, `current` equals a full count of the counted sta
 from heapq import heappop, heappush, nsmallest
 from typing import Final, NamedTuple
 
-from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.cars.rights import rights_of, rights_span
 from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.tickets import NEVER_MS
@@ -51,7 +51,7 @@ class GroupCounts:
     """The use of the reserved spaces and the quotas of one lot."""
 
     def __init__(
-        self, stays: Stays, plates: PlateList, metadata: LotMetadata, view: CountView
+        self, stays: Stays, plates: PlateListState, metadata: LotMetadata, view: CountView
     ) -> None:
         self._view = view
         self._stays = stays

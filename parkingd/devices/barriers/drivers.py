@@ -129,7 +129,7 @@ class _Waveshare:
     def write(self, length_ms: int, not_after_ms: int) -> None:
         coil = WAVESHARE_PULSE_COIL + self.relay
         steps = max(1, length_ms // WAVESHARE_STEP_MS)
-        request = modbus.Request(WAVESHARE_UNIT, modbus.WRITE_COIL, coil, steps)
+        request = modbus.ModbusRequest(WAVESHARE_UNIT, modbus.WRITE_COIL, coil, steps)
         modbus.call(self.connector, request, not_after_ms)
 
     def read(self, not_after_ms: int) -> ReadResult:
@@ -153,5 +153,5 @@ class _ModbusDisplay:
                 raise
 
     def _call(self, function: int, value: int, not_after_ms: int) -> None:
-        request = modbus.Request(self.display.unit, function, self.display.register, value)
+        request = modbus.ModbusRequest(self.display.unit, function, self.display.register, value)
         modbus.call(self.connector, request, not_after_ms)

@@ -27,7 +27,7 @@ _TRANSACTION: Final = 1
 """The transaction id. It is constant, because a connection carries only one request."""
 
 
-class Request(NamedTuple):
+class ModbusRequest(NamedTuple):
     """One Modbus request, in the order of its fields on the wire."""
 
     unit: int
@@ -37,7 +37,7 @@ class Request(NamedTuple):
     """For a read, the number of coils or registers."""
 
 
-def call(connector: Connector, request: Request, not_after_ms: int) -> bytes:
+def call(connector: Connector, request: ModbusRequest, not_after_ms: int) -> bytes:
     """Send one request and check its response. Returns what follows the function code of the
     response. Raises DeviceError."""
     sent = REQUEST.pack(*request)
@@ -58,5 +58,5 @@ def call(connector: Connector, request: Request, not_after_ms: int) -> bytes:
 
 def read_coil(connector: Connector, unit: int, address: int, not_after_ms: int) -> bool | None:
     """Whether a coil is on; None if the response has no value. Raises DeviceError."""
-    coils = call(connector, Request(unit, READ_COILS, address, 1), not_after_ms)[1:]
+    coils = call(connector, ModbusRequest(unit, READ_COILS, address, 1), not_after_ms)[1:]
     return bool(coils[0] & 1) if coils else None

@@ -18,7 +18,7 @@ from typing import Final
 from parkingd.carpark.lanes.announcements import LEFT_TO_MEMBER
 from parkingd.client.answers import Change
 from parkingd.client.errors import Error
-from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.control.calls import NodeCalls, RequestArrival
 from parkingd.control.pictures import Picture, Pictures
 from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.devices.camera_contacts import CarAnswer, car_answer, contact_of
@@ -178,6 +178,6 @@ class CameraIntake:
             return None
         try:
             args = reading.broadcast_args
-            return car_answer(await self._calls.call(reading.verb, args, Arrival(at_ms)))
+            return car_answer(await self._calls.call(reading.verb, args, RequestArrival(at_ms)))
         except Error as error:
             return error

@@ -37,7 +37,7 @@ type _Refused = dict[str, tuple[int, bytes]]
 """Address -> the response of the mail server."""
 
 
-class Delivery:
+class MessageDelivery:
     """The delivery of one message. It patches libraries, so a process may create only one
     instance."""
 

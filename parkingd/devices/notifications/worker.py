@@ -37,9 +37,9 @@ def _call(url: str, *, is_check: bool) -> None:
 
 def _notify(url: str, message: dict[str, str] | None, on_progress: Callable[[], None]) -> Result:
     # A heartbeat does not need Apprise.
-    from parkingd.devices.notifications.delivery import Delivery  # noqa: PLC0415
+    from parkingd.devices.notifications.delivery import MessageDelivery  # noqa: PLC0415
 
-    delivery = Delivery(url, on_progress)
+    delivery = MessageDelivery(url, on_progress)
     return delivery.send(**message) if message else Result(delivery.service_name)
 
 

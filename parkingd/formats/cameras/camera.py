@@ -31,7 +31,7 @@ from parkingd.formats.cameras.paths import (
     text_at,
     texts_at,
 )
-from parkingd.formats.cameras.readings import OTHER_FORMAT, Heartbeat, PassedOver
+from parkingd.formats.cameras.readings import OTHER_FORMAT, CameraHeartbeat, PassedOver
 
 OPPOSITE: Final = {IN: OUT, OUT: IN}
 
@@ -92,7 +92,7 @@ class Camera:
         last = self.format.availability
         return f"{prefix}/{last}" if prefix and last and "+" not in prefix else ""
 
-    def without_car(self, message: Message) -> Heartbeat | PassedOver | None:
+    def without_car(self, message: Message) -> CameraHeartbeat | PassedOver | None:
         """Classify a message that reports no car; None if it reports one. Raises UsageError if the
         message has another format."""
         known = self.format
@@ -106,7 +106,7 @@ class Camera:
                 return PassedOver("the reader sees no tag", "resting")
             return None
         if meets(message, known.heartbeat) and not has(message, known.event):
-            return Heartbeat()
+            return CameraHeartbeat()
         if known.signature and not has(message, known.signature):
             what = f"the message does not have the format {self.given['format']}"
             raise UsageError(Coded(what, OTHER_FORMAT), _contents(message))

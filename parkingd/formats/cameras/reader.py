@@ -35,7 +35,13 @@ from parkingd.formats.cameras.hikvision import event_in_query
 from parkingd.formats.cameras.loops import LoopState
 from parkingd.formats.cameras.messages import Message, read_messages
 from parkingd.formats.cameras.paths import each_car, has, meets, shown, text_at
-from parkingd.formats.cameras.readings import Car, Heartbeat, NotUnderstood, PassedOver, Reading
+from parkingd.formats.cameras.readings import (
+    CameraHeartbeat,
+    Car,
+    NotUnderstood,
+    PassedOver,
+    Reading,
+)
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX
 
 CARS_MAX: Final = 16
@@ -164,7 +170,7 @@ class CameraReader:
         message = self._objects.complete(message, arrived_s)
         stamp = parse_stamp(text_at(message, camera.format.time) or "", camera.zone, arrived_s)
         if (other := camera.without_car(message)) is not None:
-            if stamp is not None and isinstance(other, Heartbeat):
+            if stamp is not None and isinstance(other, CameraHeartbeat):
                 self._clock.age_s(stamp, arrived_s, "", is_resent=None, is_urgent=True)
             return other
         if camera.format.is_loop:

@@ -29,7 +29,7 @@ class Car:
 
 
 @dataclass(frozen=True, slots=True)
-class Heartbeat:
+class CameraHeartbeat:
     """The camera reports that it is alive."""
 
 
@@ -50,4 +50,4 @@ class NotUnderstood:
     hint: str = ""
 
 
-type Reading = Car | Heartbeat | PassedOver | NotUnderstood
+type Reading = Car | CameraHeartbeat | PassedOver | NotUnderstood

@@ -5,7 +5,13 @@ from typing import assert_never, cast
 from parkingd.carpark.api.document_shapes import CameraTrial, TrialReading
 from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.reader import CameraReader
-from parkingd.formats.cameras.readings import Car, Heartbeat, NotUnderstood, PassedOver, Reading
+from parkingd.formats.cameras.readings import (
+    CameraHeartbeat,
+    Car,
+    NotUnderstood,
+    PassedOver,
+    Reading,
+)
 
 
 def trial(reader: CameraReader, message: str, now_s: float) -> CameraTrial:
@@ -23,7 +29,7 @@ def _item(reading: Reading) -> TrialReading:
             plate, gate = cast("str", args["plate"]), cast("int", args["gate"])
             time_ms = cast("int | None", args.get("time_ms"))
             return TrialReading("car", verb, plate, gate, time_ms, why, hint="")
-        case Heartbeat():
+        case CameraHeartbeat():
             return _without_car("heartbeat", "the camera reports that it is alive")
         case PassedOver(reason=reason):
             return _without_car("passed_over", reason)

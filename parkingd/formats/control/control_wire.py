@@ -55,7 +55,7 @@ _REPLY_KEYS: Final = ("id", "last", "kind", "node", "at", "body")
 _REPLY_TYPES: Final = (int, bool, str, str, int, dict, str)
 
 
-class Request(NamedTuple):
+class ControlRequest(NamedTuple):
     """A client's request."""
 
     id: int
@@ -69,7 +69,7 @@ class Request(NamedTuple):
     """The time of the client's first attempt by `clock.boot_ms`; None: now."""
 
 
-class Reply(NamedTuple):
+class ReplyPage(NamedTuple):
     """One page of a reply. Most replies have a single page."""
 
     id: int
@@ -81,7 +81,7 @@ class Reply(NamedTuple):
     zone: str = ""
 
 
-class BadRequest(NamedTuple):
+class InvalidRequest(NamedTuple):
     """An invalid request that has a valid id, so it can get an error reply."""
 
     id: int
@@ -94,7 +94,7 @@ _pack_reply: Final[Callable[[object], bytes]] = msgpack.Packer().pack
 loop uses it."""
 
 
-def encode_request(request: Request) -> bytes:
+def encode_request(request: ControlRequest) -> bytes:
     """The frame for this request. Raises ValueError for invalid Unicode, and OverflowError for an
     integer above 64 bits."""
     id_, verb, args, deadline_ms, until_ms, first_ms = request
@@ -112,7 +112,7 @@ def encode_request(request: Request) -> bytes:
     return cast(bytes, msgpack.packb(fields))
 
 
-def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
+def decode_request_untrusted(frame: bytes) -> ControlRequest | InvalidRequest:
     """Parse and validate a client's frame. Raises WireError if the frame has no valid id to reply
     to."""
     if UNCHECKED_BYTES_MAX < len(frame) <= REQUEST_BYTES_MAX:
@@ -125,27 +125,30 @@ def decode_request_untrusted(frame: bytes) -> Request | BadRequest:
     if type(id_) is not int or not 0 <= id_ <= ID_MAX:
         raise WireError("id")
     if version != CONTROL_VERSION or type(version) is not int:
-        return BadRequest(
+        return InvalidRequest(
             id_, "protocol_version", f"this daemon speaks control protocol {CONTROL_VERSION}"
         )
     if type(verb) is not str or not 1 <= len(verb) <= VERB_LENGTH_MAX:
-        return BadRequest(id_, "usage", "the verb is missing or too long")
+        return InvalidRequest(id_, "usage", "the verb is missing or too long")
     if type(args) is not dict:
-        return BadRequest(id_, "usage", "args is not a map")
+        return InvalidRequest(id_, "usage", "args is not a map")
     if type(deadline_ms) is not int or not 1 <= deadline_ms <= DEADLINE_MS_MAX:
-        return BadRequest(id_, "usage", f"deadline_ms is not an int from 1 to {DEADLINE_MS_MAX}")
+        return InvalidRequest(
+            id_, "usage", f"deadline_ms is not an int from 1 to {DEADLINE_MS_MAX}"
+        )
     if until_ms is not None and type(until_ms) is not int:
-        return BadRequest(id_, "usage", "until_ms is not an int")
+        return InvalidRequest(id_, "usage", "until_ms is not an int")
     if first_ms is not None and type(first_ms) is not int:
-        return BadRequest(id_, "usage", "first_ms is not an int")
-    return Request(id_, verb, args, deadline_ms, until_ms, first_ms)
+        return InvalidRequest(id_, "usage", "first_ms is not an int")
+    return ControlRequest(id_, verb, args, deadline_ms, until_ms, first_ms)
 
 
 def encode_reply(
     reply: tuple[int, bool, str, str, int, dict[str, Any], str],
     pack: Callable[[object], bytes] = _pack_reply,
 ) -> bytes:
-    """Encode a `Reply` or a tuple of its fields. Any other thread must give its own ``pack``."""
+    """Encode a `ReplyPage` or a tuple of its fields. Any other thread must give its own
+    ``pack``."""
     id_, last, kind, node, at_ms, body, zone = reply
     fields = {
         "v": CONTROL_VERSION,
@@ -165,10 +168,10 @@ def encode_reply(
         return cast(bytes, msgpack.packb(fields, unicode_errors="replace"))
 
 
-def decode_reply(frame: bytes) -> Reply:
+def decode_reply(frame: bytes) -> ReplyPage:
     """Parse a daemon's frame. Raises WireError for anything that is not a reply."""
     fields = _unpack_map(frame, REPLY_BYTES_MAX)
-    reply = Reply._make((*map(fields.get, _REPLY_KEYS), fields.get("zone", "")))
+    reply = ReplyPage._make((*map(fields.get, _REPLY_KEYS), fields.get("zone", "")))
     if tuple(map(type, reply)) != _REPLY_TYPES:
         raise WireError("reply", "a field is missing or has another type")
     return reply

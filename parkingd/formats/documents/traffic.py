@@ -31,7 +31,7 @@ COUNTED: Final = (*MOVES, DENIED)
 
 
 @dataclass(slots=True)
-class Period:
+class ReportPeriod:
     """One hour, day or month, of all gates or of one."""
 
     begins: datetime
@@ -46,7 +46,7 @@ class Period:
     stays_s: int = 0
     """The total length of those stays."""
 
-    def add(self, count: GateCount | Period) -> None:
+    def add(self, count: GateCount | ReportPeriod) -> None:
         """Add the counts of one gate in one quarter of an hour, or of a shorter period."""
         self.entries += count.entries
         self.exits += count.exits
@@ -66,9 +66,9 @@ class Period:
         return shown | {"mean_stay_s": mean_s}
 
 
-def total_row(periods: Sequence[Period]) -> dict[str, Any]:
+def total_row(periods: Sequence[ReportPeriod]) -> dict[str, Any]:
     """The sums of these periods, their highest peak, and the mean of all their stays."""
-    total = Period(datetime.min.replace(tzinfo=UTC))
+    total = ReportPeriod(datetime.min.replace(tzinfo=UTC))
     for period in periods:
         total.add(period)
     row = total.row() | {"peak": max((it.peak for it in periods if it.gate is None), default=None)}
@@ -85,19 +85,19 @@ def counted(
     until: datetime,
     each_gate: bool = False,
     zone: tzinfo | None = None,
-) -> list[Period]:
+) -> list[ReportPeriod]:
     """The periods from ``since`` to ``until``, including empty ones. The quarters of an hour that
     contain the two bounds count in full.
 
     ``inside``: the current occupancy. ``quarters`` must cover ``since`` until now, in any order.
     """
     calendar = _Calendar(by, zone)
-    periods: dict[datetime, Period] = {}
+    periods: dict[datetime, ReportPeriod] = {}
     begins = calendar.begin(since)
     while begins < until:
-        periods[begins] = Period(begins)
+        periods[begins] = ReportPeriod(begins)
         begins = calendar.next(begins)
-    gates: dict[tuple[datetime, int], Period] = {}
+    gates: dict[tuple[datetime, int], ReportPeriod] = {}
     first = round(since.timestamp() * 1_000) // QUARTER_MS
     for count in quarters.gates:
         begins = _time(count.quarter)
@@ -106,7 +106,7 @@ def counted(
             own.add(count)
             if each_gate:
                 key = own.begins, count.gate
-                gates.setdefault(key, Period(*key)).add(count)
+                gates.setdefault(key, ReportPeriod(*key)).add(count)
     if each_gate:
         return [gates[key] for key in sorted(gates)]
     level, newer = inside, until
@@ -126,7 +126,7 @@ def counted(
 
 
 def _fill(
-    periods: Mapping[datetime, Period],
+    periods: Mapping[datetime, ReportPeriod],
     calendar: _Calendar,
     first: datetime,
     last: datetime,

@@ -47,7 +47,7 @@ _REGION: Final = re.compile(r"\w{1,3}|\w\w-\w{1,3}")
 _PARTS: Final = re.compile(r"[,;()\[\]]| - ")
 
 
-class Verdict(NamedTuple):
+class CellVerdict(NamedTuple):
     """What one cell says."""
 
     meaning: str | None
@@ -63,7 +63,7 @@ def verdicts_of(
     marks: Iterable[str],
     *,
     is_export: bool,
-) -> dict[Column, dict[str, Verdict]]:
+) -> dict[Column, dict[str, CellVerdict]]:
     """The verdict of each cell that is not `SILENT`. For ``groups``, see `is_group`. ``marks``:
     the titles and the marks of its rows."""
     columns = table.having(*STATUS_FIELDS, *(() if is_export else _TEXT_FIELDS))
@@ -75,16 +75,16 @@ def verdicts_of(
     asked = {folded(cell) for cells in found.values() for cell in cells if cells[cell] is None}
     asked.update(filter(None, map(limit_in, marks)))
     taught = dict(choices.words)
-    verdicts: dict[Column, dict[str, Verdict]] = {}
+    verdicts: dict[Column, dict[str, CellVerdict]] = {}
     for column, meanings in found.items():
         for cell, known in meanings.items():
             word = folded(tidy(cell)) if taught else ""
             chosen = taught.get(word)
             if chosen and (known is None or _overrides(column, cell, known, chosen, word in asked)):
-                verdicts.setdefault(column, {})[cell] = Verdict(chosen, is_taught=True)
+                verdicts.setdefault(column, {})[cell] = CellVerdict(chosen, is_taught=True)
             elif known != SILENT:
                 is_taught = column.field == "blocked" and column.is_chosen
-                verdicts.setdefault(column, {})[cell] = Verdict(known, is_taught)
+                verdicts.setdefault(column, {})[cell] = CellVerdict(known, is_taught)
     return verdicts
 
 

@@ -14,7 +14,7 @@ from parkingd.formats.lists.column_names import CAR_FIELDS, HARMLESS, NAMES
 from parkingd.formats.lists.known_access import STATUS_FIELDS, VERDICTS, is_code, legend_of
 from parkingd.formats.lists.moments import is_clock
 from parkingd.formats.lists.questions import (
-    Answer,
+    AnswerFlag,
     Question,
     about_cars,
     about_column,
@@ -117,7 +117,7 @@ def _is_status(cell: str, choices: Choices) -> bool:
 
 
 def _about_blocks(column: Column) -> Question:
-    blocks, notes = Answer("deny"), Answer("column", column.label, "reason")
+    blocks, notes = AnswerFlag("deny"), AnswerFlag("column", column.label, "reason")
     return Question(
         "blocks",
         f"the file has the column {column.label!r} and none of access, so it may list blocked cars",

@@ -13,7 +13,7 @@ from parkingd.formats.lists.known_access import (
     ALLOW,
     DENY,
     STATUS_FIELDS,
-    Verdict,
+    CellVerdict,
     question_about,
     verdicts_of,
 )
@@ -37,7 +37,7 @@ _DATED_BLOCK: Final = ("access", "deny")
 """The column and the cell with which the manual writes a block that has dates."""
 
 type FileRow = PlateRow | BadRow | SkippedRow
-type _Said = dict[Column, Verdict]
+type _Said = dict[Column, CellVerdict]
 """The cells of one row that are not `SILENT`."""
 
 
@@ -81,7 +81,7 @@ class TableRows:
             said = {
                 it: own[cells[it.place]] for it, own in verdicts.items() if cells[it.place] in own
             }
-            marks = line.marks + (() if Verdict(ALLOW) in said.values() else titles)
+            marks = line.marks + (() if CellVerdict(ALLOW) in said.values() else titles)
             if filled_count := sum(bool(cells[it]) for it in others):
                 has_limit = DENY in _meanings(said.values()) or any(cells[it.place] for it in ends)
                 is_below_limit = has_limit and filled_count > 1
@@ -175,9 +175,9 @@ class TableRows:
             cells = [(access_name(it), plain(line.cells[it.place])) for it in blocking]
             source = next((it for it in cells if it != _DATED_BLOCK), _DATED_BLOCK)
             row = row._replace(blocked_by=source[0], is_timeless=source != _DATED_BLOCK)
-            return row._replace(is_denied=True, is_by_word=Verdict(DENY) not in said.values())
+            return row._replace(is_denied=True, is_by_word=CellVerdict(DENY) not in said.values())
         if ALLOW in _meanings(said.values()):
-            return row._replace(is_denied=False, is_by_word=Verdict(ALLOW) not in said.values())
+            return row._replace(is_denied=False, is_by_word=CellVerdict(ALLOW) not in said.values())
         return row
 
 
@@ -187,5 +187,5 @@ def access_name(column: Column) -> str:
     return plain(column.name) or str(column.place + 1)
 
 
-def _meanings(verdicts: Iterable[Verdict]) -> set[str | None]:
+def _meanings(verdicts: Iterable[CellVerdict]) -> set[str | None]:
     return {it.meaning for it in verdicts}

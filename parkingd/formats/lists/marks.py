@@ -8,7 +8,7 @@ from typing import Final
 
 from parkingd.formats.lists.choices import IGNORE, Choices, Vocabulary
 from parkingd.formats.lists.plate_cells import shown_cell
-from parkingd.formats.lists.questions import Answer, Question, either
+from parkingd.formats.lists.questions import AnswerFlag, Question, either
 from parkingd.formats.lists.table import Table
 from parkingd.formats.lists.words import is_group, limit_in, words_of
 
@@ -34,8 +34,8 @@ def word_for(mark: str, table: Table, choices: Choices) -> str:
 def about_mark(mark: str, table: Table, choices: Choices, flags: Vocabulary) -> Question:
     """The question about a mark that no flag explains."""
     word = word_for(mark, table, choices)
-    answers = [Answer("word", word, it) for it in (*reversed(flags.meanings), IGNORE)]
+    answers = [AnswerFlag("word", word, it) for it in (*reversed(flags.meanings), IGNORE)]
     if mark in table.titles and not table.sheet:  # It applies to every row.
-        answers = [Answer("deny") if it.meaning == "deny" else it for it in answers[:-1]]
+        answers = [AnswerFlag("deny") if it.meaning == "deny" else it for it in answers[:-1]]
     reason = f"{shown_cell(mark)!r} applies to the row, and is not understood"
     return Question("mark", reason, either(answers), tuple(answers), None, (shown_cell(mark),))

@@ -40,7 +40,7 @@ _FEW_VALUES_MAX: Final = 12
 _DATE_OR_TIME: Final = re.compile(r"(?:19|20)\d\d(?:[01]\d[0-3]\d)?\b|\d:\d\d|\d[./-]\d+[./-]\d")
 
 
-class Answer(NamedTuple):
+class AnswerFlag(NamedTuple):
     """One flag."""
 
     option: str
@@ -79,7 +79,7 @@ class Question(NamedTuple):
     """``cars``, ``column``, ``blocks``, ``word``, ``mark``, ``dates``, ``encoding`` or ``gate``."""
     reason: str
     advice: str
-    answers: tuple[Answer, ...] = ()
+    answers: tuple[AnswerFlag, ...] = ()
     column: str | None = None
     values: tuple[str, ...] = ()
     """The word, or the rarest cells of the column."""
@@ -171,7 +171,7 @@ def about_cars(table: Table, flags: Vocabulary) -> Question:
     likely = [it for it in columns if has_car(it.filled[:_SAMPLE_MAX])] or columns
     likely.sort(key=lambda it: (it.field is not None, may_be_tags(it)))
     answers = tuple(
-        Answer("column", it.label, field)
+        AnswerFlag("column", it.label, field)
         for it in likely[:ITEMS_SHOWN_MAX]
         for field in CAR_FIELDS
         if field in flags.fields and (field == "plate" or may_be_tags(it))
@@ -180,7 +180,7 @@ def about_cars(table: Table, flags: Vocabulary) -> Question:
         it.name or "".join(it.filled[:1]) for it in table.columns if it.field != IGNORE
     )
     where = f" of the sheet {table.sheet!r}" if table.sheet else ""
-    answers += (Answer("word", table.sheet, IGNORE),) if table.sheet else ()
+    answers += (AnswerFlag("word", table.sheet, IGNORE),) if table.sheet else ()
     advice = either(answers) if answers else f"add {column_flag('plate', 'COLUMN')}"
     return Question("cars", f"no plate column{where} among: {tidy(names)[:300]}", advice, answers)
 
@@ -194,7 +194,9 @@ def about_column(table: Table, column: Column, flags: Vocabulary) -> Question:
     taken = {it.field for it in table.columns if it.is_chosen} - set(flags.repeatable)
     likely = [it for it in _likely_fields(column) if it in flags.fields and it not in taken]
     answers = [
-        Answer("column", column.label, it, _labels(table.having(it)) if it in CAR_FIELDS else ())
+        AnswerFlag(
+            "column", column.label, it, _labels(table.having(it)) if it in CAR_FIELDS else ()
+        )
         for it in likely
     ]
     advice = ""
@@ -204,20 +206,20 @@ def about_column(table: Table, column: Column, flags: Vocabulary) -> Question:
         choices = ", or ".join(it.flags + notes.get(it.meaning, "") for it in answers)
         advice = f"add {choices or column_flag('FIELD', column.label)}"
         advice += f"; if it limits no car, give it the field {IGNORE}"
-    answers.append(Answer("column", column.label, IGNORE))
+    answers.append(AnswerFlag("column", column.label, IGNORE))
     return Question("column", reason, advice, tuple(answers), column.label, values)
 
 
 def about_word(column: Column, cell: str, meanings: Sequence[str], *fields: str) -> Question:
     """The question about a cell. ``fields``: those with which its column takes any text."""
     word = tidy(cell)
-    answers = [Answer("column", column.label, it) for it in fields if not column.is_chosen]
-    words = [Answer("word", word, it) for it in (*meanings, IGNORE) if meanings]
+    answers = [AnswerFlag("column", column.label, it) for it in fields if not column.is_chosen]
+    words = [AnswerFlag("word", word, it) for it in (*meanings, IGNORE) if meanings]
     answers = words + answers if limit_in(word) else answers + words
     advice = either(answers)
     if not column.is_chosen:
         advice += f"; if the column limits no car, give it the field {IGNORE}"
-        answers.append(Answer("column", column.label, IGNORE))
+        answers.append(AnswerFlag("column", column.label, IGNORE))
     what = repr(shown_cell(word)) if word else "an empty cell"
     reason = f"{what} in the column {column.label!r} is not understood"
     return Question("word", reason, advice, tuple(answers), column.label, (word,))
@@ -230,20 +232,20 @@ def about_surplus(table: Table, cells: Sequence[str]) -> Iterator[Question]:
         if cell:
             reason = f"the header has no name for the cell in column {number}"
             advice = "correct the row, or give that column a field with --column"
-            answers = (Answer("column", str(number), IGNORE),)
+            answers = (AnswerFlag("column", str(number), IGNORE),)
             yield Question("column", reason, advice, answers, str(number))
 
 
 def about_dates(example: str) -> Question:
     """The question about the order of day and month."""
-    answers = tuple(Answer("dates", "", it) for it in DATE_ORDERS)
+    answers = tuple(AnswerFlag("dates", "", it) for it in DATE_ORDERS)
     reason = f"no date shows whether the day or the month comes first, as in {shown_cell(example)}"
     return Question("dates", reason, either(answers), answers, None, (shown_cell(example),))
 
 
 def about_encoding(guess: str) -> Question:
     """The question about letters from a guessed code page."""
-    answers = tuple(Answer("encoding", "", it) for it in sorted(CODE_PAGES, key=guess.__ne__))
+    answers = tuple(AnswerFlag("encoding", "", it) for it in sorted(CODE_PAGES, key=guess.__ne__))
     advice = f"add --encoding with the file's code page, which may be {answers[0].meaning}"
     return Question("encoding", "the encoding of some letters is uncertain", advice, answers)
 
@@ -277,7 +279,7 @@ def _may_limit(column: Column) -> bool:
     return is_status or has_car(sample) or any(map(_DATE_OR_TIME.search, sample))
 
 
-def either(answers: Iterable[Answer]) -> str:
+def either(answers: Iterable[AnswerFlag]) -> str:
     """The advice to give one of these answers."""
     return "add " + " or ".join(it.flags for it in answers)
 

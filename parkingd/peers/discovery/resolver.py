@@ -78,7 +78,7 @@ class DnsFailure:
 
 
 @dataclass(frozen=True, slots=True)
-class Target:
+class SrvTarget:
     """The target of one SRV record."""
 
     host: str
@@ -88,10 +88,10 @@ class Target:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class SrvAnswer:
     """The SRV records of a service."""
 
-    targets: tuple[Target, ...]
+    targets: tuple[SrvTarget, ...]
     """The targets by priority, then by name; at most `limits.CANDIDATES_MAX`."""
     named: int
     """The number of distinct targets in the response, including unused ones."""
@@ -104,7 +104,7 @@ type _Found = tuple[str, ...] | DnsFailure
 
 def look_up(
     service: str, server: Address | None, resolv_conf: Path = RESOLV_CONF
-) -> Answer | DnsFailure:
+) -> SrvAnswer | DnsFailure:
     """Resolve the SRV records of ``service`` and the addresses of their targets.
 
     ``server`` is the name server; None means those of ``resolv_conf``. Blocks for at most
@@ -113,7 +113,9 @@ def look_up(
     return asyncio.run(_look_up(service, server, resolv_conf))
 
 
-async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> Answer | DnsFailure:
+async def _look_up(
+    service: str, server: Address | None, resolv_conf: Path
+) -> SrvAnswer | DnsFailure:
     loop = asyncio.get_running_loop()
     deadline_s = loop.time() + ROUND_S
     try:
@@ -130,8 +132,8 @@ async def _look_up(service: str, server: Address | None, resolv_conf: Path) -> A
     known = _additional(answer)
     hosts = {host for host, port in used if port and host != dns.name.root and host not in known}
     known |= await client.addresses(hosts, deadline_s - loop.time())
-    targets = (Target(_text(host), port, _found(host, port, known)) for host, port in used)
-    return Answer(tuple(targets), len(wanted), client.servers)
+    targets = (SrvTarget(_text(host), port, _found(host, port, known)) for host, port in used)
+    return SrvAnswer(tuple(targets), len(wanted), client.servers)
 
 
 def _additional(answer: dns.resolver.Answer) -> dict[dns.name.Name, _Found]:

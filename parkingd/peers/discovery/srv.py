@@ -23,7 +23,7 @@ from typing import Final
 
 from parkingd.peers.discovery.addresses import dialable
 from parkingd.peers.discovery.look_up import look_up_in_thread
-from parkingd.peers.discovery.resolver import ROUND_S, Answer, DnsFailure, Target
+from parkingd.peers.discovery.resolver import ROUND_S, DnsFailure, SrvAnswer, SrvTarget
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.messages import Address
@@ -43,7 +43,7 @@ WITHDRAW_AFTER: Final = 6
 """Consecutive responses without an address before it is withdrawn: servers may rotate subsets."""
 ADDRESSES_PER_TARGET_MAX: Final = 8
 
-Query = Callable[[], Answer | DnsFailure]
+Query = Callable[[], SrvAnswer | DnsFailure]
 """One blocking lookup."""
 
 _log = logging.getLogger("parkingd.discovery.srv")
@@ -72,7 +72,7 @@ class SrvSource:
         self._failures: dict[str, LookUp] = {}
         self._state = ""
         self._found: Callable[[Finding], None] = _discard
-        self._pending: asyncio.Future[Answer | DnsFailure] | None = None
+        self._pending: asyncio.Future[SrvAnswer | DnsFailure] | None = None
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, found: Callable[[Finding], None]) -> None:
@@ -111,14 +111,14 @@ class SrvSource:
             late = f"no answer within {ROUND_WAIT_S:.0f} s, still waiting"
             self._failed(DnsFailure(self._service, "timeout", late))
 
-    def _on_lookup_done(self, future: asyncio.Future[Answer | DnsFailure]) -> None:
+    def _on_lookup_done(self, future: asyncio.Future[SrvAnswer | DnsFailure]) -> None:
         self._pending = None
         if future.cancelled():
             return
         match future.result():
             case DnsFailure() as failure:
                 self._failed(failure)
-            case Answer() as answer:
+            case SrvAnswer() as answer:
                 self._on_response(answer)
 
     def _failed(self, failure: DnsFailure, others: Sequence[DnsFailure] = ()) -> None:
@@ -128,7 +128,7 @@ class SrvSource:
             values = {"service": self._service, "state": failure.state, "reason": failure.detail}
             _log.warning("srv_failed", extra={"values": values, "limit_key": failure.state})
 
-    def _on_response(self, answer: Answer) -> None:
+    def _on_response(self, answer: SrvAnswer) -> None:
         """Process a response: report its failures, and propose and withdraw addresses."""
         proposals: dict[Address, _Proposal] = {}
         errors: list[DnsFailure] = []
@@ -177,7 +177,7 @@ class SrvSource:
             if known is None or known.candidate != proposal.candidate:
                 self._found(proposal.candidate)
 
-    def _usable(self, target: Target) -> list[Candidate] | DnsFailure:
+    def _usable(self, target: SrvTarget) -> list[Candidate] | DnsFailure:
         """The candidates of one target, or the reason why there are none."""
         if isinstance(target.found, DnsFailure):
             return target.found

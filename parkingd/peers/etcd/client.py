@@ -68,7 +68,7 @@ _MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError)
 """What reading a JSON document of another shape raises."""
 
 
-class Refused(OSError):
+class EtcdRefusal(OSError):
     """etcd has responded with an error."""
 
     def __init__(self, code: int, reason: str) -> None:
@@ -141,7 +141,7 @@ class Etcd:
             if asyncio.get_running_loop().time() - begun_s < TIMEOUT_S / 2:
                 self._timeouts = 0
             return _fact_of(request, response)
-        except Refused as error:
+        except EtcdRefusal as error:
             is_full = _NO_SPACE in str(error) and request.run is not None
             if not is_full:
                 self._fail_over()
@@ -206,14 +206,14 @@ class Etcd:
     # --- requests ------------------------------------------------------------------------
 
     async def _post(self, gateway: Gateway, path: str, body: dict[str, Any]) -> dict[str, Any]:
-        """Send a request as the configured user. Raises OSError or `Refused`."""
+        """Send a request as the configured user. Raises OSError or `EtcdRefusal`."""
         tls = self._credentials.tls
         if self._credentials.access.user is None:
             return _accepted(*await gateway.post(path, body, None, tls))
         if self._token is not None:
             try:
                 return _accepted(*await gateway.post(path, body, self._token, tls))
-            except Refused as error:
+            except EtcdRefusal as error:
                 if not error.is_token_stale:
                     raise
                 self._token = None  # The request had no effect, so it can be sent again.
@@ -226,7 +226,7 @@ class Etcd:
         try:
             response = await gateway.post("/v3/auth/authenticate", body, None, credentials.tls)
             token = _accepted(*response).get("token")
-        except Refused as error:
+        except EtcdRefusal as error:
             if _AUTH_DISABLED in str(error):
                 return ""
             raise
@@ -317,7 +317,7 @@ def _accepted(status: int, response: dict[str, Any]) -> dict[str, Any]:
     if status != 200:
         code = response.get("code")
         reason = _message(response.get("message") or response.get("error"))
-        raise Refused(code if isinstance(code, int) else 0, reason or f"HTTP status {status}")
+        raise EtcdRefusal(code if isinstance(code, int) else 0, reason or f"HTTP status {status}")
     return response
 
 

@@ -26,14 +26,14 @@ ADDRESSES_MAX: Final = 8
 DEFAULT_CLUSTER: Final = "default"
 DEFAULT_PORT: Final = 7744
 INVITED_NAME: Final = "name"
-"""The key of `Invitation.settings` for the name that `parkingd-ctl invite` has chosen."""
+"""The key of `InvitationContent.settings` for the name that `parkingd-ctl invite` has chosen."""
 
 _CHECKSUM_DIGITS: Final = 8
 _TOKEN: Final = re.compile(re.escape(MARK) + r"([A-Za-z0-9_-]+)")
 
 
 @dataclass(frozen=True, slots=True)
-class Invitation:
+class InvitationContent:
     """The information that a new machine needs to join."""
 
     cluster: str
@@ -61,7 +61,7 @@ class Invitation:
         return MARK + base64.urlsafe_b64encode(packed).decode().rstrip("=")
 
 
-def read_invitation(text: str) -> Invitation:
+def read_invitation(text: str) -> InvitationContent:
     """Parse the invitation in this text, which may be all that `parkingd-ctl invite` has
     printed. Raises ConfigError."""
     found = _TOKEN.search(text)
@@ -143,7 +143,7 @@ def _checksum(content: bytes) -> bytes:
     return sha256(content).hexdigest()[:_CHECKSUM_DIGITS].encode()
 
 
-def _parsed(content: bytes) -> Invitation | None:
+def _parsed(content: bytes) -> InvitationContent | None:
     try:
         body: object = json.loads(content)
     except ValueError, RecursionError:
@@ -162,7 +162,9 @@ def _parsed(content: bytes) -> Invitation | None:
                 return None
             texts = {key: str(value) for key, value in settings.items()}
             reachable = tuple(filter(None, addresses))
-            return Invitation(cluster, reachable, cookie, until_s, texts, tuple(map(str, files)))
+            return InvitationContent(
+                cluster, reachable, cookie, until_s, texts, tuple(map(str, files))
+            )
         case _:
             return None
 

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 from parkingd.errors import ConfigError
-from parkingd.peers.secrets.invitation import Invitation
+from parkingd.peers.secrets.invitation import InvitationContent
 from parkingd.peers.transport.curve import KeyPair, key_pair
 from parkingd.system.directories import make_directory
 from parkingd.system.permissions import require_writable_directory
@@ -66,14 +66,14 @@ class CookieSources:
     data_dir: Path | None
 
 
-def find_cookie(sources: CookieSources, invitation: Invitation | None) -> Cookie:
+def find_cookie(sources: CookieSources, invitation: InvitationContent | None) -> Cookie:
     """Save the invitation's cookie, if any, and load the cookie. Raises ConfigError."""
     if invitation is not None:
         save_cookie(sources, invitation)
     return _load(sources)
 
 
-def preview_cookie(sources: CookieSources, invitation: Invitation | None) -> Cookie | None:
+def preview_cookie(sources: CookieSources, invitation: InvitationContent | None) -> Cookie | None:
     """Like `find_cookie`, but writes nothing. Returns None if a cookie would be generated."""
     if invitation is not None and (place := _place_for(sources, invitation)) is not None:
         if place.parent != sources.data_dir or place == sources.file:
@@ -124,7 +124,7 @@ def load_cookie(
     return _read_own(default)
 
 
-def save_cookie(sources: CookieSources, invitation: Invitation) -> None:
+def save_cookie(sources: CookieSources, invitation: InvitationContent) -> None:
     """Save the cookie of an invitation where `load_cookie` finds it, now and after a restart.
 
     The machine's cookie file is created if it is missing, but never changed, because other nodes of
@@ -146,7 +146,7 @@ def save_cookie(sources: CookieSources, invitation: Invitation) -> None:
     _create(place, invitation.cookie)
 
 
-def _place_for(sources: CookieSources, invitation: Invitation) -> Path | None:
+def _place_for(sources: CookieSources, invitation: InvitationContent) -> Path | None:
     """The file for the invitation's cookie; None if that cookie is already in use."""
     text, file, home, data_dir = sources.text, sources.file, sources.home, sources.data_dir
     cookie = invitation.cookie

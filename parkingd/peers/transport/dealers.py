@@ -19,7 +19,7 @@ import zmq
 from parkingd.peers.transport.counters import Counters
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.drain import Drain
-from parkingd.peers.transport.monitor import LINK_EVENTS, Connection, LinkEvent, Monitor
+from parkingd.peers.transport.monitor import LINK_EVENTS, LinkEvent, Monitor, PeerConnection
 from parkingd.peers.transport.sockets import (
     Context,
     Socket,
@@ -174,7 +174,7 @@ class _Link:
         self._refuse = refuse
         self._deliver = deliver
         self._report = report
-        self._connection = Connection()
+        self._connection = PeerConnection()
         self._waiting: deque[tuple[float, bytes]] = deque()
         self._monitor = Monitor(loop, context, socket, LINK_EVENTS, self._on_monitor_event)
         self._drain = Drain(loop, socket, 1, self._on_frames)

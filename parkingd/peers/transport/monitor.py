@@ -96,7 +96,7 @@ class LinkEvent(Enum):
     UNAUTHORISED = auto()
 
 
-class Connection:
+class PeerConnection:
     """The state machine of one endpoint, across all of libzmq's reconnections."""
 
     __slots__ = ("_connected", "_handshake_ended", "up")

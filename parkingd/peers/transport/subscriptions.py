@@ -17,7 +17,7 @@ import zmq
 
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.drain import Drain
-from parkingd.peers.transport.monitor import CONNECTION_EVENTS, Connection, LinkEvent, Monitor
+from parkingd.peers.transport.monitor import CONNECTION_EVENTS, LinkEvent, Monitor, PeerConnection
 from parkingd.peers.transport.sockets import Context, canonical_host, endpoint_of, new_sub
 from parkingd.protocol.wire.messages import Address
 
@@ -42,7 +42,7 @@ class Subscriptions:
         self._refuse = refuse
         self._on_frame = on_frame
         self._on_lost = on_lost
-        self._connections: dict[Address, Connection] = {}
+        self._connections: dict[Address, PeerConnection] = {}
         self._retries: dict[Address, asyncio.TimerHandle] = {}
         socket = new_sub(context, keys)
         self._monitor = Monitor(loop, context, socket, CONNECTION_EVENTS, self._on_monitor_event)
@@ -51,7 +51,7 @@ class Subscriptions:
     def add(self, address: Address) -> None:
         """Subscribe to this PUB. Idempotent."""
         if address not in self._connections:
-            self._connections[address] = Connection()
+            self._connections[address] = PeerConnection()
             self._connect(address)
 
     def discard(self, address: Address) -> None:
@@ -91,7 +91,7 @@ class Subscriptions:
 
     def _retry(self, address: Address) -> None:
         del self._retries[address]
-        self._connections[address] = Connection()
+        self._connections[address] = PeerConnection()
         self._connect(address)
 
     def _on_monitor_event(self, code: int, value: int, address: Address | None) -> None:

@@ -10,7 +10,7 @@ from sys import intern
 from types import NoneType
 from typing import Final, cast
 
-from parkingd.core.events.terms import NO_TERMS, Booking, Terms
+from parkingd.core.events.terms import NO_TERMS, BookedPeriod, Terms
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
 from parkingd.core.plates.normalization import is_key
 from parkingd.core.time.causal import Span
@@ -196,12 +196,12 @@ def terms(value: object) -> Terms:
     return Terms._make((start, *checked, _booking(booking), source, tuple(unknown)))
 
 
-def _booking(value: object) -> Booking | None:
+def _booking(value: object) -> BookedPeriod | None:
     match value:
         case ():
             return None
         case (group, from_ms, until_ms):
-            return Booking(
+            return BookedPeriod(
                 intern(text(group, "booking", GROUP_LENGTH_MAX)),
                 integer(from_ms, 0, WALL_MS_MAX, "booking"),
                 optional_integer(until_ms, 0, WALL_MS_MAX, "booking"),

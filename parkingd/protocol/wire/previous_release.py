@@ -99,7 +99,7 @@ from parkingd.protocol.wire.reports import (
     EmptySlot,
     EndpointState,
     Ignored,
-    Machine,
+    MachineReport,
     OfficeAddress,
     Quality,
     State,
@@ -273,7 +273,7 @@ def report_for(level: int, report: messages.DeviceReport) -> messages.DeviceRepo
 def without_machine_texts(state: State) -> State:
     """Clear what version 0.8.0 clears at a `forget`, although it has no plate. The node of that
     machine then makes a new version of its report, which restores it at version 0.8.0."""
-    return state._replace(problem="", probes=()) if isinstance(state, Machine) else state
+    return state._replace(problem="", probes=()) if isinstance(state, MachineReport) else state
 
 
 class _Flat(NamedTuple):
@@ -344,7 +344,7 @@ def _flat(state: State) -> _Flat:
             )  # fmt: skip
         case OfficeAddress():
             return _Flat("office", "", True, sender=state.url)
-        case Machine():
+        case MachineReport():
             api = state.api or ApiPort(0, False)
             return _Flat(
                 "machine", state.address, state.is_ready,
@@ -404,7 +404,7 @@ def _typed(flat: _Flat) -> State:
         case "machine":
             has_api = 0 < flat.interval_ms <= PORT_MAX
             probes = (it.partition("=") for it in flat.message.split())
-            return Machine(
+            return MachineReport(
                 flat.name, flat.is_configured,
                 hosts=tuple(flat.sender.split()), role=flat.cause, problem=flat.detail,
                 managed_address=flat.target, has_handicap=flat.needs_action,

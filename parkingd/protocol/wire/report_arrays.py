@@ -69,7 +69,7 @@ LAYOUTS: Final[dict[int, Layout[reports.State]]] = {
     ),
     3: layout(reports.OfficeAddress, 1, url=PROSE),
     4: layout(
-        reports.Machine, 9,
+        reports.MachineReport, 9,
         address=CODE, is_ready=BOOLEAN,
         hosts=array(lambda it: checks.text(it, "host"), reports.HOSTS_MAX), role=CODE,
         problem=PROSE, managed_address=PROSE, has_handicap=BOOLEAN,

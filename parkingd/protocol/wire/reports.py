@@ -125,7 +125,7 @@ class ApiPort(NamedTuple):
     """The address at which it is probed."""
 
 
-class Machine(NamedTuple):
+class MachineReport(NamedTuple):
     """What one node reports about its machine: see `device_status.machines`."""
 
     address: str
@@ -240,7 +240,7 @@ State = (
     CameraState
     | EndpointState
     | OfficeAddress
-    | Machine
+    | MachineReport
     | WarningReport
     | Arrival
     | WaitingDriver
@@ -261,7 +261,7 @@ def without_texts(state: State) -> State:
             return state._replace(sentence="", remedy="")
         case Arrival() | WaitingDriver():
             return state._replace(plate="", reading="")
-        case OfficeAddress() | Machine() | Delivery() | EmptySlot() | UnknownState():
+        case OfficeAddress() | MachineReport() | Delivery() | EmptySlot() | UnknownState():
             return state
         case _:
             assert_never(state)

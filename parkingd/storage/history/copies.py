@@ -20,7 +20,7 @@ from zlib import crc32
 
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
 from parkingd.protocol.history.past import merging
-from parkingd.protocol.history.past.verdicts import VERDICT, Line
+from parkingd.protocol.history.past.verdicts import VERDICT, SharedLine
 from parkingd.protocol.values.lines import LOCAL, WAS, Occurrence, without_detail, without_plate
 from parkingd.protocol.values.past import QuarterCounts, Taken, TakePage
 from parkingd.storage.history import journal_table, shared_lines
@@ -64,7 +64,7 @@ class _OwnPlates:
         for plate in (plates or "").split():
             self._buckets[crc32(plate.encode()) % _PLATE_BUCKETS] = 1
 
-    def may_affect(self, line: Line) -> bool:
+    def may_affect(self, line: SharedLine) -> bool:
         """Whether this journal line of another node and a line of this node may affect how the
         other is counted. The answer False is certain."""
         if self._buckets is None or line.type in ("corrected", DENIED):
@@ -148,7 +148,7 @@ class JournalCopies:
         theirs = list(map(erased.without, theirs))
         lines = list(map(line_of, theirs))
         offered = {merging.identity(it): place for place, it in enumerate(lines)}
-        changed: list[Line] = []
+        changed: list[SharedLine] = []
         for own in shared_lines.versions_of(connection, lines):
             if (place := offered.pop(merging.identity(own), None)) is not None:
                 changed += self._merge(own, lines[place])
@@ -166,7 +166,7 @@ class JournalCopies:
         self._counter.judge(changed)
         return len(new)
 
-    def _merge(self, own: Line, other: Line) -> list[Line]:
+    def _merge(self, own: SharedLine, other: SharedLine) -> list[SharedLine]:
         """Merge another node's version of a journal line into the local one, and store the result.
 
         Returns the lines whose effect on the counts must be computed again:

@@ -21,7 +21,13 @@ from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.history.past import verdicts
 from parkingd.protocol.history.past.counting import Tally
 from parkingd.protocol.history.past.merging import Erasures, merged_anchor
-from parkingd.protocol.history.past.verdicts import NO_BASIS, TWIN_MS, Line, LineVerdict, Twins
+from parkingd.protocol.history.past.verdicts import (
+    NO_BASIS,
+    TWIN_MS,
+    LineVerdict,
+    SharedLine,
+    Twins,
+)
 from parkingd.protocol.values import anchors
 from parkingd.protocol.values.lines import MOVED
 from parkingd.protocol.values.past import Census, QuarterCounts
@@ -56,7 +62,7 @@ class CountUpdater:
         self.erased = Erasures()
         self.census: Census | None = None
         """The time and the number of cars inside, as the last batch gave them."""
-        self.new_copies: list[Line] = []
+        self.new_copies: list[SharedLine] = []
         """Copies as they were just stored, so that a quarter which has no other line is counted
         without reading it. A change of a stored line must clear the list."""
         self.must_commit = False
@@ -136,7 +142,7 @@ class CountUpdater:
         self.judge(lines + moved, counted_seq(self._connection))
         return count
 
-    def judge(self, lines: Sequence[Line], upto: int | None = None) -> None:
+    def judge(self, lines: Sequence[SharedLine], upto: int | None = None) -> None:
         """Recompute the verdicts (what each journal line counts) that depend on these lines, which
         were added or removed. ``upto``: see `shared_lines.neighbours`."""
         periods: dict[int, dict[str, list[int]]] = defaultdict(dict)
@@ -146,7 +152,7 @@ class CountUpdater:
             for plate in verdicts.plates_of(line):
                 spans.setdefault(plate, [at_ms] * 2)[1] = at_ms
         for period, spans in sorted(periods.items()):
-            changes: list[tuple[Line, LineVerdict | None]] = []
+            changes: list[tuple[SharedLine, LineVerdict | None]] = []
             neighbours = shared_lines.neighbours(self._connection, period, spans, upto)
             for plate, plate_lines in neighbours.items():
                 changes += verdicts.judge(
@@ -156,7 +162,7 @@ class CountUpdater:
         self._put_twins(shared_lines.denials_of_requests(self._connection, lines))
         self.touch(it.at_ms for it in lines)
 
-    def judge_finally(self, lines: Sequence[Line], indexed: int = 0) -> None:
+    def judge_finally(self, lines: Sequence[SharedLine], indexed: int = 0) -> None:
         """Compute now what these journal lines count. That needs their plates, which are about to
         be erased. ``indexed``: the lines up to this seq are known to be in the index on plates."""
         if lines:
@@ -167,7 +173,7 @@ class CountUpdater:
         seqs = str([it.seq for it in lines])
         self._put_twins(select(self._connection, "seq IN (SELECT value FROM json_each(?))", seqs))
 
-    def _put_twins(self, lines: Sequence[Line]) -> None:
+    def _put_twins(self, lines: Sequence[SharedLine]) -> None:
         self._put([(it, Twins.VERDICT) for it in Twins().among(lines)])
 
     def touch(self, times_ms: Iterable[int]) -> None:
@@ -179,7 +185,7 @@ class CountUpdater:
         following = {(at_ms + TWIN_MS) // QUARTER_MS for at_ms in times}
         self._quarters.mark_dirty([*quarters, *self._quarters.filled_among(following - quarters)])
 
-    def _put(self, changes: Sequence[tuple[Line, LineVerdict | None]]) -> None:
+    def _put(self, changes: Sequence[tuple[SharedLine, LineVerdict | None]]) -> None:
         if changes:
             self.new_copies.clear()
             shared_lines.put_verdicts(self._connection, changes)
@@ -232,7 +238,7 @@ class CountUpdater:
         yield from self.yield_if_due(len(lines) // COUNT_FACTOR + COUNT_FACTOR)
         return not has_twins
 
-    def _known_lines(self, begins_ms: int) -> list[Line]:
+    def _known_lines(self, begins_ms: int) -> list[SharedLine]:
         """The journal lines of the quarter-hour with this start, if all are cached in `new_copies`;
         otherwise an empty list."""
         ends_ms = begins_ms + QUARTER_MS

@@ -97,7 +97,7 @@ class Quarter(NamedTuple):
     counts: QuarterCounts = QuarterCounts()
 
 
-class Counts(NamedTuple):
+class PeriodCounts(NamedTuple):
     """The counts of one period; see `documents.quarters`."""
 
     known_ms: int | None
@@ -296,12 +296,12 @@ class Quarters:
         )
         self._number = self._changed = None
 
-    def read(self, since_ms: int) -> Counts:
+    def read(self, since_ms: int) -> PeriodCounts:
         """The counts since this time, for at most `READ_MS_MAX`, corrected by the anchors."""
         execute = self._connection.execute
         begins, newest = execute(_SPAN, (since_ms // QUARTER_MS,)).fetchone()
         if begins is None:
-            return Counts(self._known_ms(), None, [], [])
+            return PeriodCounts(self._known_ms(), None, [], [])
         ends = begins + READ_MS_MAX // QUARTER_MS
         gates, lot = (json.loads(execute(sql, (begins, ends)).fetchone()[0]) for sql in _READ)
         changes = {quarter: (more, rise) for quarter, more, rise in lot if more or rise}
@@ -311,7 +311,9 @@ class Quarters:
             rise += anchors.before_peak(anchor_of[quarter], correction)
             changes[quarter] = more + correction, max(0, rise, more + correction)
         lot = [[quarter, *change] for quarter, change in sorted(changes.items())]
-        return Counts(self._known_ms(), ends * QUARTER_MS if ends <= newest else None, gates, lot)
+        return PeriodCounts(
+            self._known_ms(), ends * QUARTER_MS if ends <= newest else None, gates, lot
+        )
 
     def _known_ms(self) -> int | None:
         """The start of the first quarter-hour in which a node ran. Journal lines of cars alone do

@@ -13,7 +13,7 @@ from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.history.past.group_totals import Progress, Totals
 from parkingd.protocol.history.past.group_usage import LEAD_MS, GroupReplay
-from parkingd.protocol.history.past.verdicts import Line, order, replay_ms
+from parkingd.protocol.history.past.verdicts import SharedLine, order, replay_ms
 from parkingd.protocol.values.past import GroupUsages, ReadGroupUsage
 from parkingd.storage.history import group_table
 from parkingd.storage.history.counter import Steps
@@ -124,7 +124,7 @@ def _replay(
     connection: sqlite3.Connection, replay: GroupReplay, first_ms: int, upto: Progress | None = None
 ) -> Steps[Totals]:
     """Replay the lines from this time on, but none that was stored after ``upto``."""
-    waiting: list[tuple[tuple[int, ...], Line]] = []
+    waiting: list[tuple[tuple[int, ...], SharedLine]] = []
 
     def replay_before(at_ms: int) -> Steps[None]:
         while waiting and replay_ms(waiting[0][1]) < at_ms:
@@ -149,7 +149,7 @@ def _replay(
     return (yield from replay.result())
 
 
-def _corrections(connection: sqlite3.Connection) -> Iterator[Line]:
+def _corrections(connection: sqlite3.Connection) -> Iterator[SharedLine]:
     sql = "SELECT seq FROM journal INDEXED BY journal_was WHERE type = 'corrected'"
     for (seq,) in connection.execute(sql).fetchall():
         yield from select(connection, "seq = ?", seq)

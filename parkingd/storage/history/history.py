@@ -35,7 +35,7 @@ from parkingd.storage.history.copies import JournalCopies
 from parkingd.storage.history.counter import UNJUDGED_SCHEMA, CountUpdater, Steps
 from parkingd.storage.history.counts_table import (
     COUNTS_SCHEMA,
-    Counts,
+    PeriodCounts,
     Quarter,
     Quarters,
     counted_seq,
@@ -239,11 +239,11 @@ class History:
         yield from self.erasures.finish_all()
         return journal_table.read_lines(self.connection, query)
 
-    def counts(self, since_ms: int) -> Steps[Counts]:
+    def counts(self, since_ms: int) -> Steps[PeriodCounts]:
         """The counts since this wall time, with all lines that were stored before."""
         return self._after_erasures(self._counts(since_ms))
 
-    def _counts(self, since_ms: int) -> Steps[Counts]:
+    def _counts(self, since_ms: int) -> Steps[PeriodCounts]:
         yield from self._counter.catch_up()
         expired_ms = group_table.first_quarter(self.connection) * QUARTER_MS
         return self._quarters.read(since_ms)._replace(expired_ms=expired_ms)

@@ -6,7 +6,7 @@ from typing import Final
 from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.protocol.api.event_types import RECOUNTED
 from parkingd.protocol.context.journal import MORE
-from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, Line, stored_verdict
+from parkingd.protocol.history.past.verdicts import JUDGED_TYPES, SharedLine, stored_verdict
 from parkingd.protocol.values.lines import AHEAD, GROUP, MOVED, Occurrence
 from parkingd.protocol.values.past import PastSlice, ReadPast
 from parkingd.storage.disk.columns import signed, unsigned
@@ -61,7 +61,7 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
     start_ms, end_ms = (until_ms, since_ms) if is_back else (since_ms - 1, until_ms)
     at_ms, origin, number = query.after or (start_ms, 0, 0)
     after = at_ms, signed(origin), number
-    found: list[Line] = []
+    found: list[SharedLine] = []
     while True:
         count = min(FOUND_MAX, query.limit + 1 - len(found))
         bound = connection.execute(
@@ -85,11 +85,11 @@ def read_past(connection: sqlite3.Connection, query: ReadPast) -> Steps[PastSlic
         yield
 
 
-def _key(line: Line) -> tuple[int, int, int]:
+def _key(line: SharedLine) -> tuple[int, int, int]:
     return line.at_ms, line.replica, line.number
 
 
-def shown(line: Line) -> Occurrence:
+def shown(line: SharedLine) -> Occurrence:
     """The line without the details that differ between nodes."""
     if line.plate is None and line.type in JUDGED_TYPES:
         # An event that arrived after an erasure still has its request id, and may lack its group.

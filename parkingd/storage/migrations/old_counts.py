@@ -19,8 +19,8 @@ from typing import Final
 from parkingd.protocol.context.journal import CLOSED, MORE
 from parkingd.protocol.history.past.verdicts import (
     JUDGED_TYPES,
-    Line,
     LineVerdict,
+    SharedLine,
     default_more,
     order,
 )
@@ -39,16 +39,16 @@ def keep_counts(connection: sqlite3.Connection) -> None:
             OR instr(detail, '"{CONFLICT}"') OR type = 'removed')) AND json_valid(detail)
         ORDER BY seq"""
     with decoding("a line of the journal"):
-        lines = (Line._make(json.loads(text)) for (text,) in connection.execute(sql))
+        lines = (SharedLine._make(json.loads(text)) for (text,) in connection.execute(sql))
         put_verdicts(connection, list(kept_verdicts(lines)))
 
 
-def _counted(line: Line) -> int:
+def _counted(line: SharedLine) -> int:
     """The change in occupancy that the writer of this line has counted."""
     return line.integer(MORE, -line.integer(CLOSED, -default_more(line)))
 
 
-def _stays(line: Line) -> int:
+def _stays(line: SharedLine) -> int:
     """The number of simultaneous stays of its plate that this line proves, if there are several."""
     if line.type == "exited" and line.detail.get("matched") == CONFLICT:
         return max(2, -_counted(line))
@@ -57,14 +57,14 @@ def _stays(line: Line) -> int:
     return line.integer("stays") if line.type == CONFLICT else 0
 
 
-def kept_verdicts(lines: Iterable[Line]) -> Iterator[tuple[Line, LineVerdict]]:
+def kept_verdicts(lines: Iterable[SharedLine]) -> Iterator[tuple[SharedLine, LineVerdict]]:
     """The journal lines of an old version whose change in occupancy a recount must not alter. Each
     comes with the `LineVerdict` that fixes this change.
 
     ``lines`` must ascend by seq. They must include all lines of each plate that was inside twice,
     also the local lines of type `CONFLICT`.
     """
-    entries: dict[str, list[Line]] = defaultdict(list)
+    entries: dict[str, list[SharedLine]] = defaultdict(list)
     doubled: set[str] = set()
     for line in lines:
         plate = line.plate

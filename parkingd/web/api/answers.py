@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from parkingd.client.errors import Error
-from parkingd.control.calls import Arrival, NodeCalls
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.control.calls import NodeCalls, RequestArrival
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.formats.documents.disclosure import without_other_plates
 from parkingd.formats.documents.document_values import Document, envelope
 from parkingd.formats.documents.documents import to_fields
@@ -29,7 +29,7 @@ class Answers:
         return Answers(self.calls.acting_as(name), is_for_lanes=self._is_for_lanes)
 
     async def call(
-        self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
+        self, verb: str, args: dict[str, Any], arrival: RequestArrival | None = None
     ) -> Document:
         """Call the node, and return the part of its reply that the client may see."""
         found = await self.calls.call(verb, args, arrival)
@@ -37,7 +37,7 @@ class Answers:
             return without_other_plates(found)
         return found
 
-    async def pages(self, request: Request, arrival: Arrival) -> list[Reply]:
+    async def pages(self, request: ControlRequest, arrival: RequestArrival) -> list[ReplyPage]:
         """Like `call`, for a request and a reply of the control protocol."""
         pages = await self.calls.pages(request, arrival)
         if self._is_for_lanes:
@@ -45,7 +45,7 @@ class Answers:
         return pages
 
     async def ask(
-        self, verb: str, args: dict[str, Any], arrival: Arrival | None = None
+        self, verb: str, args: dict[str, Any], arrival: RequestArrival | None = None
     ) -> Response:
         """Call the node, and convert its reply to an HTTP response."""
         try:

@@ -13,15 +13,15 @@ from urllib.parse import parse_qsl
 
 from parkingd.client.errors import Error
 from parkingd.client.records import as_document
-from parkingd.control.calls import Arrival
+from parkingd.control.calls import RequestArrival
 from parkingd.control.pictures import Picture, Pictures, identified
 from parkingd.core.lot.device_tables import gate_of_camera
 from parkingd.devices.camera_contacts import CarAnswer, car_answer, contact_of
 from parkingd.formats.cameras.bodies import BodyReducer
 from parkingd.formats.cameras.reader import CameraReader
 from parkingd.formats.cameras.readings import (
+    CameraHeartbeat,
     Car,
-    Heartbeat,
     NotUnderstood,
     PassedOver,
     Reading,
@@ -131,7 +131,7 @@ class CameraEndpoint:
         return document({**as_document(chosen), **reader.answer, **more}), contact
 
     async def _outcome(
-        self, car: Car | NotUnderstood, arrival: Arrival, turn_ms: int, by: str
+        self, car: Car | NotUnderstood, arrival: RequestArrival, turn_ms: int, by: str
     ) -> CarAnswer | Error:
         """The reply for one car, or its error. ``turn_ms``: how long the earlier cars of the
         message took, which does not make an `enter` late."""
@@ -158,7 +158,7 @@ def _fit(reading: Reading) -> tuple[int, bool]:
     """A sort key for how well a camera's configuration fits a message. If a gate has several
     cameras, the one with the best fit is taken for the sender."""
     is_own = isinstance(reading, PassedOver) and reading.cause not in ("no_car", "other_camera")
-    worst_first = (NotUnderstood, PassedOver, Heartbeat, Car)
+    worst_first = (NotUnderstood, PassedOver, CameraHeartbeat, Car)
     return worst_first.index(type(reading)), is_own
 
 

@@ -9,14 +9,14 @@ from dataclasses import replace
 from typing import Final
 
 from parkingd.carpark.api.commands import VERBS, Verb
-from parkingd.control.calls import Arrival
+from parkingd.control.calls import RequestArrival
 from parkingd.control.deadlines import AGE_MS_MAX
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.control.control_http import CONTENT_TYPE, PATH_PREFIX, with_length
 from parkingd.formats.control.control_wire import (
-    BadRequest,
-    Reply,
-    Request,
+    ControlRequest,
+    InvalidRequest,
+    ReplyPage,
     decode_request_untrusted,
     encode_reply,
 )
@@ -41,13 +41,13 @@ CONTROL_PATHS: Final = {
 }
 
 
-def read_frame(verb: Verb, body: bytes, arrival: Arrival) -> Request:
+def read_frame(verb: Verb, body: bytes, arrival: RequestArrival) -> ControlRequest:
     """The request in this body, with its times on this machine's clock. Raises UsageError."""
     try:
         request = decode_request_untrusted(body)
     except WireError:
         raise UsageError("the body is not a request of the control protocol") from None
-    if isinstance(request, BadRequest):
+    if isinstance(request, InvalidRequest):
         raise UsageError(request.reason)
     if request.verb != verb.name:
         raise UsageError(f"the request is not one of {verb.name}, as its path says")
@@ -65,17 +65,17 @@ def read_frame(verb: Verb, body: bytes, arrival: Arrival) -> Request:
     )
 
 
-def as_page(request: Request, document: Document) -> Reply:
+def as_page(request: ControlRequest, document: Document) -> ReplyPage:
     """The only page of a reply that is this document."""
     in_envelope = envelope("", None, 0, {})
     body = {key: value for key, value in document.items() if key not in in_envelope}
-    return Reply(request.id, True, document["kind"], document["node"], wall_ms(), body)
+    return ReplyPage(request.id, True, document["kind"], document["node"], wall_ms(), body)
 
 
-def frames_response(pages: Sequence[Reply]) -> Response:
+def frames_response(pages: Sequence[ReplyPage]) -> Response:
     """The response with these pages. All but the first are encoded as the client reads them."""
 
-    def encoded(page: Reply) -> bytes:
+    def encoded(page: ReplyPage) -> bytes:
         return with_length(encode_reply(page._replace(zone=used_zone())))
 
     async def later_pages() -> AsyncGenerator[bytes]:

@@ -20,10 +20,10 @@ from parkingd.client.operations import searches
 from parkingd.client.operations.asking import Ask, TakeItems
 from parkingd.client.operations.bulk_removal import remove_all
 from parkingd.client.operations.export import export, export_list
-from parkingd.client.operations.journal_pages import JournalScan, Page, Selection, page_of
+from parkingd.client.operations.journal_pages import JournalPage, JournalScan, Selection, page_of
 from parkingd.client.operations.traffic_report import report
 from parkingd.client.records import as_document
-from parkingd.control.calls import Arrival
+from parkingd.control.calls import RequestArrival
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
@@ -69,7 +69,9 @@ def checked_arguments(verb: str, given: dict[str, object]) -> dict[str, Any]:
     }
 
 
-def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arrival) -> Response:
+def perform(
+    answers: Answers, verb: str, given: dict[str, object], arrival: RequestArrival
+) -> Response:
     """The response to the request. Blocks. Raises Error and UsageError."""
 
     def ask(verb: str, args: dict[str, Any], /, take_items: TakeItems | None = None) -> Document:
@@ -107,7 +109,7 @@ def perform(answers: Answers, verb: str, given: dict[str, object], arrival: Arri
     return body.response(CSV) if PATH_VERBS[verb].answer == CSV_ANSWER else body.as_json(found)
 
 
-def _remove_all(ask: Ask, args: dict[str, Any], arrival: Arrival) -> Change:
+def _remove_all(ask: Ask, args: dict[str, Any], arrival: RequestArrival) -> Change:
     if boot_ms() - arrival.at_ms >= UNATTENDED_MS:
         raise Error(TOO_LATE.code, TOO_LATE.reason, "retry it")
     request = os.urandom(REQUEST_ID_BYTES)
@@ -120,7 +122,7 @@ def _newest(ask: Ask, answers: Answers, given: dict[str, object]) -> Document:
     args = checked_arguments("journal", given)
     chosen = Selection._make(args[name] for name in Selection._fields)
 
-    def fetch(after: Cursor | None, limit: int, wait_s: int) -> Page:
+    def fetch(after: Cursor | None, limit: int, wait_s: int) -> JournalPage:
         answer = ask("journal", chosen.arguments(after, limit, wait_s))
         return page_of(answer, after)._replace(events=answer["items"])
 

@@ -54,7 +54,7 @@ from parkingd.web.http.messages import (
     allow,
     options,
 )
-from parkingd.web.http.server import HttpServer, Route
+from parkingd.web.http.server import HttpRoute, HttpServer
 
 CAMERA_BYTES_MAX: Final = 8 * 1024 * 1024
 """The largest camera message: three images of 2 MB, each a third larger in base64."""
@@ -139,7 +139,7 @@ class ApiService:
 
     # --- the head of a request -----------------------------------------------------------
 
-    def _route(self, request: Request) -> Route | Response:
+    def _route(self, request: Request) -> HttpRoute | Response:
         path = request.path
         if request.method == "OPTIONS" and (methods := self._methods(path)):
             return options(methods)
@@ -175,7 +175,7 @@ class ApiService:
             return token
         raise _no_token("send the header Authorization: Bearer TOKEN")
 
-    def _route_verb(self, request: Request, verb: Verb, caller: Grant) -> Route | Response:
+    def _route_verb(self, request: Request, verb: Verb, caller: Grant) -> HttpRoute | Response:
         role, is_exposed = caller.role, self._plain.exposes(request)
         if role not in verb.roles:
             _log_refusal(request, "forbidden", by=caller.name, verb=verb.name)
@@ -191,7 +191,7 @@ class ApiService:
         answer = partial(self._answer, answers.acting_as(caller.name), verb)
         bytes_max = body_bytes_max(verb)
         if needs_thread(verb, query):
-            return Route(
+            return HttpRoute(
                 capacity.others,
                 partial(answer, self._perform),
                 bytes_max,
@@ -199,7 +199,9 @@ class ApiService:
                 is_large=True,
             )
         if verb.name in ("events", "wait") or (verb.name == "journal" and "wait" in query):
-            return Route(capacity.streams, partial(answer, self._wait), bytes_max, may_wait=True)
+            return HttpRoute(
+                capacity.streams, partial(answer, self._wait), bytes_max, may_wait=True
+            )
         if verb.changes:
             is_lane = LANE in verb.roles
             serve = self._change
@@ -207,9 +209,9 @@ class ApiService:
             is_lane = role == LANE
             serve = self._read_for_lane if is_lane else self._read
         pool = capacity.lanes if is_lane else capacity.others
-        return Route(pool, partial(answer, serve), bytes_max)
+        return HttpRoute(pool, partial(answer, serve), bytes_max)
 
-    def _route_frame(self, answers: Answers, verb: Verb, role: str) -> Route:
+    def _route_frame(self, answers: Answers, verb: Verb, role: str) -> HttpRoute:
         """The route of a remote client's request, in the class of the verb's JSON path."""
         capacity = self._capacity
         waits = verb.name in ("wait", "journal")
@@ -232,9 +234,9 @@ class ApiService:
             return frames_response(pages)
 
         answer = partial(self._or_refusal, serve)
-        return Route(pool, answer, REQUEST_BYTES_MAX, may_wait=waits, is_large=is_large)
+        return HttpRoute(pool, answer, REQUEST_BYTES_MAX, may_wait=waits, is_large=is_large)
 
-    def _route_camera(self, request: Request, name: str) -> Route | Response:
+    def _route_camera(self, request: Request, name: str) -> HttpRoute | Response:
         token = self._tokens.camera(request.headers.get("authorization", ""), request.query)
         if token is None:
             self._contacts.on_unauthorized(request)
@@ -259,7 +261,7 @@ class ApiService:
         body = Upload(request.headers.get("content-type", ""), self._pictures)
         answer = partial(self._answer_camera, token.name, readers, body)
         large = partial(self._cameras.too_large, first) if first.answer else None
-        return Route(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
+        return HttpRoute(self._capacity.lanes, answer, CAMERA_BYTES_MAX, body.feed, too_large=large)
 
     def _unauthorized(self, request: Request, error: Error, challenge: str) -> Response:
         if request.headers.get("authorization"):

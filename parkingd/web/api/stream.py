@@ -23,7 +23,7 @@ from typing import Any, Final
 
 from parkingd.client.errors import Error
 from parkingd.client.operations.event_stream import with_missed
-from parkingd.client.operations.journal_pages import Page, page_of
+from parkingd.client.operations.journal_pages import JournalPage, page_of
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import API, Document
 from parkingd.formats.documents.time_corrections import wall_ms_of
@@ -82,7 +82,7 @@ class EventStream:
                 yield self._text
                 self._take(await self._page(WAIT_S))
 
-    def _take(self, page: Page) -> None:
+    def _take(self, page: JournalPage) -> None:
         if not page.start.seq:  # From 0 nothing is missed: older events have expired.
             page = page._replace(missed=0)
         events, after = with_missed(page), page.end.seq
@@ -95,13 +95,13 @@ class EventStream:
         self._text = "".join((*blocks, f"id: {page.journal}-{after}\n\n")).encode()
         self._journal, self._args["after"] = page.journal, after
 
-    async def _page(self, wait_s: int) -> Page:
+    async def _page(self, wait_s: int) -> JournalPage:
         found = await self._ask(self._args | {"wait": wait_s, "limit": PAGE_LINES})
         after = self._args.get("after")
         return page_of(found, Cursor("", after) if isinstance(after, int) else None)
 
 
-def _reset_event(page: Page) -> Document:
+def _reset_event(page: JournalPage) -> Document:
     """The event ``begun_anew``, for a client whose last id belongs to another journal. Its ``seq``
     is the end of the journal, where the stream continues."""
     reset = {"type": BEGUN_ANEW, "seq": page.last, "time": page.at, "journal": page.journal}

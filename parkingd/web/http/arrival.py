@@ -17,7 +17,7 @@ import struct
 import sys
 from typing import Any, Final
 
-from parkingd.control.calls import Arrival
+from parkingd.control.calls import RequestArrival
 from parkingd.system.clock import boot_ms
 
 HALF_CLOSE_MS: Final = 50
@@ -31,9 +31,9 @@ _CLOSE_WAIT: Final = 8
 _CLOSED: Final = 7
 
 
-def arrival_now() -> Arrival:
+def arrival_now() -> RequestArrival:
     """The arrival of a request that has no connection."""
-    return Arrival(boot_ms())
+    return RequestArrival(boot_ms())
 
 
 class TimedSocket(socket.socket):
@@ -54,11 +54,11 @@ class TimedSocket(socket.socket):
             self._note_read(now_ms, waited_ms)
         return data
 
-    def take_arrival(self) -> Arrival:
+    def take_arrival(self) -> RequestArrival:
         """The arrival of the request that has just been read completely. A pipelined request that
         needed no further read has arrived with its predecessor."""
         at_ms, self._waited_ms = self._arrived_ms, 0
-        return Arrival(at_ms, lambda: self._has_client_left(at_ms))
+        return RequestArrival(at_ms, lambda: self._has_client_left(at_ms))
 
     def _sample(self) -> tuple[int, int]:
         """The current time, and the age of the newest data."""

@@ -6,7 +6,7 @@ from http import HTTPStatus
 from typing import Final
 from urllib.parse import unquote
 
-from parkingd.control.calls import Arrival
+from parkingd.control.calls import RequestArrival
 from parkingd.web.http.arrival import arrival_now
 
 READ_METHODS: Final = ("GET", "HEAD")
@@ -28,7 +28,7 @@ class Request:
     headers: Mapping[str, str]
     """The headers, keyed by lower-case name."""
     body: bytes = b""
-    arrival: Arrival = field(default_factory=arrival_now, compare=False)
+    arrival: RequestArrival = field(default_factory=arrival_now, compare=False)
     host: str = field(default="", compare=False)
     """The IP address of the client."""
     is_private: bool = field(default=False, compare=False)

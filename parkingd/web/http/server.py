@@ -1,9 +1,9 @@
 """A small HTTP/1.1 server on the daemon's event loop.
 
 One task accepts connections. Each connection has its own task, which serves its requests in order.
-The owner of the server sees the head of a request first, and either answers at once or names a
-`Route`. Only a request with a route gets a place in a pool (see `pools`), is asked for its body,
-and has its body kept.
+The owner of the server sees the head of a request first, and either answers at once or names an
+`HttpRoute`. Only a request with a route gets a place in a pool (see `pools`), is asked for its
+body, and has its body kept.
 
 Invariants: no client input raises an exception here or causes unbounded memory growth; one turn of
 the event loop processes one piece of one large body. When descriptors run out, accepting is
@@ -75,7 +75,7 @@ connection, or a shortage of descriptors or memory."""
 
 
 @dataclass(frozen=True, slots=True)
-class Route:
+class HttpRoute:
     """How to serve a request whose head was accepted."""
 
     pool: ConnectionPool
@@ -105,7 +105,7 @@ class HttpServer:
     def __init__(
         self,
         address: Address,
-        route: Callable[[Request], Route | Response],
+        route: Callable[[Request], HttpRoute | Response],
         ended: Callable[[asyncio.Task[None]], None],
         *,
         flag: str = "--ops",
@@ -264,7 +264,7 @@ class HttpServer:
         client.expendable_from_s = math.inf
         return current.is_reusable
 
-    def _admit(self, client: Client, request: Request) -> Route | Response:
+    def _admit(self, client: Client, request: Request) -> HttpRoute | Response:
         """Route the request, and count its connection against the limit of the route's class of
         clients (`ConnectionPool`). Returns a response instead if the request is refused or answered
         at once."""
@@ -313,10 +313,10 @@ class HttpServer:
         return True
 
     async def _read_body(
-        self, client: Client, current: Exchange, request: Request, route: Route
+        self, client: Client, current: Exchange, request: Request, route: HttpRoute
     ) -> bytes:
-        """Read and decode the body. The result is empty if `Route.take_body` receives the pieces.
-        Raises BadRequest."""
+        """Read and decode the body. The result is empty if `HttpRoute.take_body` receives the
+        pieces. Raises BadRequest."""
         if not current.is_body_pending:
             return b""
         body, size = bytearray(), 0
@@ -342,14 +342,14 @@ class HttpServer:
             client.expendable_from_s = math.inf
         return bytes(body)
 
-    async def _answer(self, current: Exchange, route: Route, request: Request) -> None:
+    async def _answer(self, current: Exchange, route: HttpRoute, request: Request) -> None:
         try:
             async with route.pool.large_turns if route.is_large else nullcontext():
                 await current.respond(await self._response(route, request))
         except Busy as error:
             await current.respond(self._overloaded(str(error)))
 
-    async def _response(self, route: Route, request: Request) -> Response:
+    async def _response(self, route: HttpRoute, request: Request) -> Response:
         try:
             return await route.answer(request)
         except Busy:
@@ -378,7 +378,7 @@ async def _close_when_gone(client: Client, current: Exchange) -> None:
     client.close()
 
 
-def _too_large(route: Route) -> BadRequest:
+def _too_large(route: HttpRoute) -> BadRequest:
     reason = f"the body exceeds {route.body_bytes_max} bytes"
     error = BadRequest(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, reason)
     if route.too_large is not None:

@@ -23,7 +23,7 @@ from parkingd.web.api.plain_http import PlainHttp
 from parkingd.web.api.service import ApiService
 from parkingd.web.api.tokens import Tokens, unconfirmed
 from parkingd.web.http.messages import READ_METHODS, Request, Response
-from parkingd.web.http.server import Route
+from parkingd.web.http.server import HttpRoute
 from parkingd.web.office.browser_rules import HEADERS, refuse_forgery, to_https
 from parkingd.web.office.certificates import Certificates
 from parkingd.web.office.session_paths import SESSION_PATHS, office_openapi
@@ -90,7 +90,7 @@ class OfficeService(ApiService):
         is_file = path in self._files or path.startswith(PICTURES_PATH)
         return READ_METHODS if is_file else super()._methods(path)
 
-    def _route(self, request: Request) -> Route | Response:
+    def _route(self, request: Request) -> HttpRoute | Response:
         path = request.path
         if not (request.is_private or self._plain.is_behind_tls_proxy):
             return to_https(request)
@@ -100,7 +100,7 @@ class OfficeService(ApiService):
             # An image cannot send the page's header. `HEADERS` keep it from other origins.
             if self.sessions.account(request) is None:
                 return self._answers.refusal(_no_session("sign in"))
-            return self._wrong_method(request) or Route(self._capacity.others, self._picture, 0)
+            return self._wrong_method(request) or HttpRoute(self._capacity.others, self._picture, 0)
         if not path.startswith("/v1/") or camera_in(path) is not None:
             return self._answers.refusal(NO_PATH)
         if path not in SESSION_PATHS:

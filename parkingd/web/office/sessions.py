@@ -22,7 +22,7 @@ from parkingd.web.api.answers import Answers, document
 from parkingd.web.api.tokens import unconfirmed
 from parkingd.web.http.messages import Headers, Request, Response
 from parkingd.web.http.pools import ConnectionPool
-from parkingd.web.http.server import Route
+from parkingd.web.http.server import HttpRoute
 from parkingd.web.office.passwords import hash_password, is_password, weakness
 from parkingd.web.office.session_paths import SessionPath
 from parkingd.web.office.signed_tokens import (
@@ -95,14 +95,14 @@ class Sessions:
         cookies = (it.strip().partition("=") for it in request.headers.get("cookie", "").split(";"))
         return next((token for name, _, token in cookies if name == self._cookie_name), "")
 
-    def route(self, request: Request, path: SessionPath) -> Route | Response:
+    def route(self, request: Request, path: SessionPath) -> HttpRoute | Response:
         """Serve a request that comes from the page and has the method of its path."""
         if path.name == "session":
             return self._session(self.account(request))
         if not self._access().is_confirmed:
             return self._answers.refusal(unconfirmed())
         pool = self._sign_ins if path.name == "sign_in" else self._changes
-        return Route(pool, partial(self._answer, path), BODY_BYTES_MAX)
+        return HttpRoute(pool, partial(self._answer, path), BODY_BYTES_MAX)
 
     async def _answer(self, path: SessionPath, request: Request) -> Response:
         try:

@@ -6,7 +6,7 @@ from typing import Final
 
 from parkingd.web.http.messages import READ_METHODS, Request, Response, allow, options, refusal
 from parkingd.web.http.pools import ConnectionPool, EvictingPool
-from parkingd.web.http.server import Route
+from parkingd.web.http.server import HttpRoute
 
 PROBES: Final = ("/livez", "/readyz")
 PROBES_MAX: Final = 128
@@ -25,10 +25,10 @@ class Router:
     """Routes the requests of one ops port."""
 
     def __init__(self, answer: Callable[[Request], Awaitable[Response]]) -> None:
-        self._probes = Route(EvictingPool("probes", PROBES_MAX, PROBES_PER_S), answer)
-        self._pages = Route(ConnectionPool("readers", READERS_MAX, PAGES_PER_S), answer)
+        self._probes = HttpRoute(EvictingPool("probes", PROBES_MAX, PROBES_PER_S), answer)
+        self._pages = HttpRoute(ConnectionPool("readers", READERS_MAX, PAGES_PER_S), answer)
 
-    def route(self, request: Request) -> Route | Response:
+    def route(self, request: Request) -> HttpRoute | Response:
         """Choose the route for a request from its head, or return an immediate response."""
         if request.method == "OPTIONS":
             return options(READ_METHODS)

@@ -11,7 +11,7 @@ from parkingd.protocol.api.cluster_outcomes import CandidateRow
 from parkingd.protocol.api.node_warnings import NodeWarning
 from parkingd.protocol.members import MemberState
 from parkingd.storage.backup.daily_backups import DailyBackups
-from parkingd.web.ops.tally import Tally
+from parkingd.web.ops.tally import ActivityTally
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -52,7 +52,7 @@ class MetricsInput:
     log_unsaved: int
     """The number of this node's events that are not yet durable."""
     daemon: DaemonView
-    tally: Tally
+    tally: ActivityTally
 
     @property
     def name(self) -> str:

@@ -31,7 +31,7 @@ from parkingd.web.http.server import HttpServer
 from parkingd.web.ops.capacity import Router
 from parkingd.web.ops.routes import Routes, Unanswered, not_answered
 from parkingd.web.ops.scrape import DaemonView, MetricsInput, clock_offsets_s
-from parkingd.web.ops.tally import Tally
+from parkingd.web.ops.tally import ActivityTally
 
 ANSWER_S: Final = 1.5
 """The timeout of a query to the node. Probes time out after one or two seconds."""
@@ -59,7 +59,7 @@ class OpsService:
     ) -> None:
         """``ended`` is called when the server stops accepting connections."""
         self.node = calls.node
-        self.tally = Tally()
+        self.tally = ActivityTally()
         self.daemon = daemon
         self._calls = calls
         self._server = HttpServer(address, Router(Routes(self).answer).route, ended)

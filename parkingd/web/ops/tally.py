@@ -29,7 +29,7 @@ STAY_BOUNDS_S: Final = (900, 3_600, 7_200, 14_400, 28_800, 86_400)
 """Buckets of stay length, from 15 minutes to a day."""
 
 
-class Tally:
+class ActivityTally:
     """Counts since the daemon started. They survive a replacement of its `Node`."""
 
     def __init__(self) -> None:

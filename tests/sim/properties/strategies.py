@@ -18,7 +18,7 @@ from parkingd.core.events.records import (
     Tombstone,
     UnknownRecord,
 )
-from parkingd.core.events.terms import NO_TERMS, Booking, Terms
+from parkingd.core.events.terms import NO_TERMS, BookedPeriod, Terms
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.lot.groups import GROUP_LENGTH_MAX
@@ -149,7 +149,7 @@ later_fields = st.just(()) | st.lists(later_values, max_size=3).map(tuple)
 """Fields that a later version appends to an entry."""
 requests = st.none() | ids16
 
-bookings = every_field(Booking, st.text(max_size=40), below(WALL_MS_MAX), optional_walls)
+bookings = every_field(BookedPeriod, st.text(max_size=40), below(WALL_MS_MAX), optional_walls)
 terms = st.just(NO_TERMS) | every_field(
     Terms,
     optional_walls,
@@ -363,7 +363,7 @@ states: st.SearchStrategy[reports.State] = st.one_of(
     ),
     every_field(reports.OfficeAddress, texts),
     every_field(
-        reports.Machine,
+        reports.MachineReport,
         *(codes, flags, up_to(3, texts), codes, texts, texts, flags),
         st.none() | every_field(reports.ApiPort, ports, flags, texts),
         *(up_to(3, st.tuples(names, flags)), flags),

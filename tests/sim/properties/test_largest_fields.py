@@ -8,7 +8,7 @@ import pytest
 
 from parkingd.core.events import kinds as ev
 from parkingd.core.events.records import Listed
-from parkingd.core.events.terms import Booking
+from parkingd.core.events.terms import BookedPeriod
 from parkingd.protocol.identity.handover import ITEMS_MAX
 from parkingd.protocol.values import limits
 from parkingd.protocol.wire import (
@@ -50,7 +50,9 @@ SAMPLES = (
     msg.ApproachSeen(msg.Approach(2, "AB13", True, CAUSE, 5, 5, 5, rear_passage=LOT), 8, WALL_MS),
     msg.Pull(12, LOT, CONTEXT, CONTEXT, None),
     ev.Correction("AB12", (), "AB13", 1, CAUSE, CAUSE, WALL_MS, "ab 13"),
-    ev.Listing("AB12", ev.ACCESS_ALLOWED, terms=samples.TERMS._replace(booking=Booking("a", 1, 2))),
+    ev.Listing(
+        "AB12", ev.ACCESS_ALLOWED, terms=samples.TERMS._replace(booking=BookedPeriod("a", 1, 2))
+    ),
     ev.Setting("admission", "local", None, old="strong"),
     ev.Seal(OTHER, 300, ()),
 )

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.cars.list_matches import matches_of
-from parkingd.core.cars.plate_list import PlateList
+from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_DENIED
 from parkingd.core.events.records import Listed
 from parkingd.core.events.terms import NO_TERMS
@@ -20,7 +20,7 @@ READINGS = ["K" + "".join(it) for length in (1, 2, 3) for it in product("0O7A?",
 PLATES = st.lists(st.text("0O7A", min_size=1, max_size=4).map("K".__add__), max_size=6)
 
 
-def listing(plates: list[str]) -> PlateList:
+def listing(plates: list[str]) -> PlateListState:
     """A list in which every other entry is a block."""
     found = LotState().plate_list
     for seq, plate in enumerate(plates, 1):

@@ -49,7 +49,7 @@ STATES: tuple[reports.State, ...] = (
         reports.Certificate(443, "ab"),
     ),
     reports.OfficeAddress("https://a/"),
-    reports.Machine(
+    reports.MachineReport(
         *("shared", True, ("h1", "h2"), "unable", "why", "other", False),
         *(reports.ApiPort(9745, True), (("b", True), ("c", False)), True),
     ),

@@ -21,7 +21,7 @@ import pytest
 from parkingd.cli.ctl import main
 from parkingd.cli.demo.car_park_day import GATES, Movement, read_day, steps_of
 from parkingd.cli.demo.days import DATA, DAYS
-from parkingd.cli.demo.lanes import Lanes
+from parkingd.cli.demo.lanes import DemoLanes
 from parkingd.cli.demo.local_cluster import LocalCluster
 from parkingd.cli.demo.nodes import NAMES, flags_of
 from parkingd.cli.demo.office import DRIVER, DemoOffice
@@ -149,7 +149,7 @@ def test_the_demo_names_each_step_of_its_start_before_it_takes_it(
         monkeypatch.setattr(owner, method, recorded)
 
     for method in ("start", "import_past", "apply_devices"):
-        record_output_before(Lanes, method)
+        record_output_before(DemoLanes, method)
     record_output_before(DemoOffice, "__init__")
     record_output_before(DemoOffice, "issue_tickets")
     assert main(["demo", "--seconds", "1"]) == 0
@@ -162,7 +162,7 @@ def test_the_demo_names_each_step_of_its_start_before_it_takes_it(
 
 def test_barriers_open_while_a_node_is_dead() -> None:
     with LocalCluster(flags_of(10)) as cluster:
-        lanes = Lanes(cluster)
+        lanes = DemoLanes(cluster)
         with lanes.relay, closing(lanes):
             lanes.start(*NAMES)
             lanes.apply_devices()
@@ -224,7 +224,7 @@ def browse(url: str, body: object = None) -> tuple[int, str, bytes]:
 
 
 def test_a_link_signs_the_visitor_in_once_and_his_office_survives_any_kill() -> None:
-    with LocalCluster(flags_of(10)) as cluster, closing(Lanes(cluster)) as lanes, lanes.relay:
+    with LocalCluster(flags_of(10)) as cluster, closing(DemoLanes(cluster)) as lanes, lanes.relay:
         lanes.start(*NAMES)
         lanes.apply_devices()
         with closing(DemoOffice(cluster, lanes, print)) as office:
@@ -267,7 +267,7 @@ def test_a_terminal_without_cursor_movement_gets_plain_text(
         assert Dashboard(LocalCluster()).is_shown == is_shown
 
 
-class FakeNodes(Lanes):
+class FakeNodes(DemoLanes):
     """Admits cars while spaces are free, and records which nodes are killed."""
 
     def __init__(self, spaces: int) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import zmq
 
-from parkingd.formats.control.control_wire import Request, decode_reply, encode_request
+from parkingd.formats.control.control_wire import ControlRequest, decode_reply, encode_request
 from tests.support.harness import Cluster, Daemon
 from tests.support.polling import TIMEOUT_S
 from tests.support.zmq_context import context_without_linger
@@ -22,7 +22,7 @@ every iteration of its loop has requests waiting."""
 
 ROWS = 100
 IMPORT = encode_request(
-    Request(
+    ControlRequest(
         1,
         "import_rows",
         {

@@ -5,7 +5,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from parkingd.cli.install import other_car_park
 from parkingd.cli.install.restore import Restore
 from parkingd.config import load_config
 from parkingd.errors import ConfigError
@@ -16,7 +15,7 @@ from tests.support.harness import Cluster, Daemon, agree
 
 @pytest.fixture(autouse=True)
 def blank_machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(other_car_park, "DATA", tmp_path / "none")
+    monkeypatch.setattr("parkingd.cli.install.restore.DATA", tmp_path / "none")
 
 
 def backup_of(cluster: Cluster, node: Daemon) -> Restore:

@@ -18,7 +18,7 @@ from parkingd.config.invited import own_files, shared_settings
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.local import AddressFile
-from parkingd.peers.secrets.invitation import Invitation, read_invitation
+from parkingd.peers.secrets.invitation import InvitationContent, read_invitation
 from parkingd.protocol.api.cluster_outcomes import ONLY_DISK
 from parkingd.protocol.wire.messages import Address
 
@@ -122,7 +122,9 @@ def test_an_invitation_carries_the_ports_without_the_addresses_of_the_inviter() 
         api="10.0.0.1:8000", ops="9744", api_cert="/c", admission="strong", etcd="http://e:2379"
     )
     peers = (Address("10.0.0.1", 7744),)
-    sent = Invitation("default", peers, "secret", 1, shared_settings(config), own_files(config))
+    sent = InvitationContent(
+        "default", peers, "secret", 1, shared_settings(config), own_files(config)
+    )
     read = read_invitation(str(sent))
     joined = config_of(**read.settings)
     assert (joined.api, joined.ops) == (Address("0.0.0.0", 8000), config.ops)
@@ -174,7 +176,7 @@ def test_a_purge_advises_forgetting_only_a_node_that_ran_beside_others(
     for name in ("run", "remove_empty_folders"):
         monkeypatch.setattr(removal, name, MagicMock())
     monkeypatch.setattr(sys, "stdin", io.StringIO("a\n"))
-    job = removal.Removal(purge=True)
+    job = removal.Uninstallation(purge=True)
     next(job.plan()).run()  # Only the question.
     job.conclude()
     assert any("members forget a" in note for note in job.notes) == is_advised
@@ -203,7 +205,7 @@ def test_a_purge_says_that_the_record_stays_only_when_another_disk_has_the_journ
     monkeypatch.setattr(removal, "find_daemons", lambda *_: [SimpleNamespace(name="a", socket="")])
     monkeypatch.setattr(removal, "stored_name", lambda _: "a")
     monkeypatch.setattr(sys, "stdin", io.StringIO("a\n"))
-    next(removal.Removal(purge=True).plan()).run()  # Only the question.
+    next(removal.Uninstallation(purge=True).plan()).run()  # Only the question.
     assert ("stays on b" in capsys.readouterr().out) == stays
 
 
@@ -231,7 +233,7 @@ def test_a_purge_asks_without_an_identity_whenever_there_is_data_to_lose(
     monkeypatch.setattr(removal, "find_daemons", lambda *_: [])
     monkeypatch.setattr(removal.shared_address, "removal", lambda: [Step("no question", print)])
     monkeypatch.setattr(sys, "stdin", io.StringIO(f"{name}\n"))
-    next(removal.Removal(purge=True).plan()).run()  # Only the question.
+    next(removal.Uninstallation(purge=True).plan()).run()  # Only the question.
     assert (f"Type {name} to delete" in capsys.readouterr().out) == (name is not None)
 
 
@@ -311,7 +313,7 @@ def test_a_file_that_only_gains_backups_keeps_its_text_in_any_encoding(
     monkeypatch.setattr(settings, "CONFIG", tmp_path / "parkingd.toml")
     planned = MagicMock(_old={}, values={"backup_dir": settings.DEFAULT_BACKUPS})
     text = f'backup_dir = "{settings.DEFAULT_BACKUPS}"\n# Tür\n'
-    assert settings.Settings.files(planned)[-1].content == text.encode()
+    assert settings.ServiceSettings.files(planned)[-1].content == text.encode()
 
 
 def test_the_service_gets_its_python_by_a_path_without_links(

@@ -7,11 +7,11 @@ import pytest
 from parkingd.cli import ctl, parkingd
 from parkingd.config import Config, load_config
 from parkingd.errors import ConfigError
-from parkingd.peers.secrets.invitation import Invitation
+from parkingd.peers.secrets.invitation import InvitationContent
 from parkingd.peers.secrets.masking import masked
 
 SECRET = "c0ffee" * 8
-INVITATION = str(Invitation("default", (), SECRET, 2**40))
+INVITATION = str(InvitationContent("default", (), SECRET, 2**40))
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,8 @@ from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 
-from parkingd.cli.install import other_car_park, settings
-from parkingd.cli.install.sources import Request, Source
+from parkingd.cli.install import restore, settings
+from parkingd.cli.install.sources import InstallRequest, Source
 from parkingd.core.lot.metadata import lot_id
 from parkingd.core.time.causal import CausalContext
 from parkingd.errors import ConfigError
@@ -34,7 +34,7 @@ UNUSED = {"members": ["a"], "inside": 0, "plates": []}
 )
 def test_a_lot_is_another_one_unless_a_merge_links_it(backup, hello, is_other) -> None:
     lot = SimpleNamespace(**{"lot": OURS, "names": {}} | backup)
-    assert other_car_park.is_other_lot(lot, SimpleNamespace(**STRANGER | hello)) == is_other
+    assert restore.is_other_lot(lot, SimpleNamespace(**STRANGER | hello)) == is_other
 
 
 @pytest.mark.parametrize(
@@ -59,16 +59,16 @@ def test_only_an_unused_node_of_this_machine_may_run_another_lot(
     hellos = {Address("127.0.0.1", 1): (node, SimpleNamespace(**STRANGER))}
     lot = SimpleNamespace(lot=OURS, names={})
     backup = SimpleNamespace(file=Path("a.db"), copy=tmp_path / "parkingd.db", lot=lot)
-    monkeypatch.setattr(other_car_park.service, "connect", connect)
-    monkeypatch.setattr(other_car_park, "DATA", tmp_path)
-    monkeypatch.setattr(other_car_park, "collect_hellos", AsyncMock(return_value=(hellos, False)))
+    monkeypatch.setattr(restore.service, "connect", connect)
+    monkeypatch.setattr(restore, "DATA", tmp_path)
+    monkeypatch.setattr(restore, "collect_hellos", AsyncMock(return_value=(hellos, False)))
     wanted = SimpleNamespace(
         config=SimpleNamespace(cluster="default", name="a"),
         replaced=None if use is None else SimpleNamespace(socket=tmp_path / "a.ctl"),
         memberships=lambda: {"keys": "config"},
     )
     with pytest.raises(ConfigError, match=f"runs on {node};") if is_refused else nullcontext():
-        other_car_park.refuse_other_car_park(backup, wanted)
+        restore.refuse_other_car_park(backup, wanted)
 
 
 class AcceptedError(Exception):
@@ -101,7 +101,9 @@ def test_a_record_joins_no_other_car_park_even_without_its_identity_file(
     monkeypatch.setattr(settings, "COOKIE", tmp_path / "cookie")
     monkeypatch.setattr(settings, "stored_identity", lambda _: identity)
     monkeypatch.setattr(settings, "read_invitation", lambda _: invitation)
-    monkeypatch.setattr(settings.Settings, "_load", MagicMock(side_effect=AcceptedError))
-    request = Request(flags | ({"join": "-"} if cookie else {}), None, None, False, 0, {}, [])
+    monkeypatch.setattr(settings.ServiceSettings, "_load", MagicMock(side_effect=AcceptedError))
+    request = InstallRequest(
+        flags | ({"join": "-"} if cookie else {}), None, None, False, 0, {}, []
+    )
     with pytest.raises(ConfigError if refusal else AcceptedError, match=refusal):
-        settings.Settings(Source({}, {}, is_service=True), request, None)
+        settings.ServiceSettings(Source({}, {}, is_service=True), request, None)

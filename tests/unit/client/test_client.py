@@ -11,11 +11,11 @@ import pytest
 
 from parkingd.client.control import client as client_module
 from parkingd.client.control.client import ControlClient
-from parkingd.client.control.connection import Connection
+from parkingd.client.control.connection import ControlConnection
 from parkingd.client.control.target import Target, find_endpoint
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
-from parkingd.formats.control.control_wire import Reply, Request, encode_reply
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage, encode_reply
 from parkingd.system.rundir import ControlLock, control_socket_path
 from tests.support.control_fake import NOON, NOON_MS, RunningServer, running, vehicle_rows
 from tests.support.outcomes import outcome
@@ -96,10 +96,10 @@ def test_a_daemon_that_stops_during_a_request_is_detected_before_the_timeout(
 class LeavingDaemon(StandIn):
     """Releases its lock some time before it sends its last reply."""
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         self._lock.release()
         time.sleep(2 * client_module.WATCH_S)
-        self.send(link, Reply(request.id, True, "Left", "gary", NOON_MS, {}))
+        self.send(link, ReplyPage(request.id, True, "Left", "gary", NOON_MS, {}))
 
 
 def test_the_last_reply_of_a_daemon_may_arrive_after_its_lock_is_released(tmp_path: Path) -> None:
@@ -118,7 +118,7 @@ def test_a_connection_that_closes_before_the_handshake_is_reopened(tmp_path: Pat
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(path))
         listener.listen()
-        client = ControlClient(path, "gary", 30, Connection(path))
+        client = ControlClient(path, "gary", 30, ControlConnection(path))
         client.send("lot", {})
         accepted, _ = listener.accept()
         assert accepted.recv(1)
@@ -127,7 +127,7 @@ def test_a_connection_that_closes_before_the_handshake_is_reopened(tmp_path: Pat
     with running(tmp_path):
         reply = client.receive(time.monotonic() + TIMEOUT_S)
         client.close()
-    assert isinstance(reply, Reply), reply
+    assert isinstance(reply, ReplyPage), reply
 
 
 def test_text_that_is_not_unicode_is_a_usage_error(client: ControlClient) -> None:
@@ -197,7 +197,7 @@ def test_a_late_error_is_not_mistaken_for_the_reply_to_the_next_request(
     client.call("track", {"plate": "ABC123", "gate": 1})
     client.send("track", no_gate)
     reply = client.page_of({client.send("lot", {})}, time.monotonic() + TIMEOUT_S)
-    assert isinstance(reply, Reply)
+    assert isinstance(reply, ReplyPage)
     assert reply.kind == "Lot"
     trouble = outcome(client.call, "track", no_gate)
     assert isinstance(trouble, Error)
@@ -234,10 +234,10 @@ class NewerDaemon(StandIn):
         "unmatched": ("UnmatchedList", ["A1", NOON_MS, 1, "gary", 1, 2, []]),
     }
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         kind, row = self.rows[request.verb]
         body = {"rows": [[*row, "new"]], "new": 1}
-        reply = Reply(request.id, True, kind, "gary", NOON_MS, body)
+        reply = ReplyPage(request.id, True, kind, "gary", NOON_MS, body)
         frame = msgpack.unpackb(encode_reply(reply)) | {"v": 2, "new": True}
         self._socket.send_multipart([link, msgpack.packb(frame)])
 

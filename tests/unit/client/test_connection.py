@@ -12,7 +12,7 @@ import pytest
 
 from parkingd.client.control import connection as connection_module
 from parkingd.client.control.client import ControlClient
-from parkingd.client.control.connection import Connection
+from parkingd.client.control.connection import ControlConnection
 from parkingd.formats.control.zmtp import CLIENT_HELLO, GREETING, ZmtpSession, message
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import running
@@ -31,7 +31,7 @@ def listener(tmp_path):
 
 @pytest.fixture
 def connection(listener):
-    with closing(Connection(Path(listener.getsockname()))) as made:
+    with closing(ControlConnection(Path(listener.getsockname()))) as made:
         yield made
 
 
@@ -50,7 +50,7 @@ def test_requests_are_sent_even_if_the_client_reads_no_replies(tmp_path, monkeyp
     with running(tmp_path) as server:
         server.node.silent = True
         with closing(
-            ControlClient(server.path, "gary", TIMEOUT_S, Connection(server.path))
+            ControlClient(server.path, "gary", TIMEOUT_S, ControlConnection(server.path))
         ) as client:
             for number in range(1_000):
                 client.send("where", {"plate": f"CAR{number}"})
@@ -68,7 +68,9 @@ def test_the_first_request_reaches_a_router_of_libzmq(tmp_path, monkeypatch):
     """The control socket of version 0.1.0 is such a router."""
     monkeypatch.setattr(connection_module, "SEND_WAIT_S", TIMEOUT_S)
     daemon = Listening(control_socket_path(tmp_path, "default", "gary"))
-    with closing(ControlClient(daemon.path, "gary", TIMEOUT_S, Connection(daemon.path))) as client:
+    with closing(
+        ControlClient(daemon.path, "gary", TIMEOUT_S, ControlConnection(daemon.path))
+    ) as client:
         client.send("lot", {})
         until(lambda: daemon.verb == "lot")
     daemon.stop()
@@ -119,7 +121,7 @@ def test_a_peer_that_fails_the_handshake_gets_no_request(listener, connection):
 
 def test_a_connection_uses_one_descriptor_and_releases_it(listener):
     before = len(os.listdir("/dev/fd"))
-    with closing(Connection(Path(listener.getsockname()))):
+    with closing(ControlConnection(Path(listener.getsockname()))):
         assert len(os.listdir("/dev/fd")) == before + 1
     assert len(os.listdir("/dev/fd")) == before
 

@@ -21,7 +21,7 @@ import parkingd
 from parkingd.carpark.api.commands import AskToEnter, Remove, SetThreshold, Track
 from parkingd.client import answers, connections
 from parkingd.client.records import answer_of
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.system.rundir import control_socket_path
@@ -202,13 +202,13 @@ class SilentUntilRestart(StandIn):
     def begin(self) -> None:
         self.starts += 1
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         self.asked.append(request.args.get("request"))
         self.first_ms.add(request.first_ms)
         self.was_asked.set()
         if self.starts >= self.needs:
             body = {"plate": "ABC123", "gate": 1, "dot": ["ab", 1], "time": rfc3339(NOON_MS)}
-            self.send(link, Reply(request.id, True, "Entry", "gary", NOON_MS, body))
+            self.send(link, ReplyPage(request.id, True, "Entry", "gary", NOON_MS, body))
 
 
 @pytest.fixture
@@ -399,13 +399,13 @@ def test_importing_parkingd_loads_nothing_else() -> None:
 class RemarkingDaemon(StandIn):
     """Answers each batch of an import with a common remark, and with one about its first line."""
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         first_line, *_ = request.args["rows"][0]
         texts = ["every batch", f"line {first_line}"]
         remarks = [{"code": "some_code", "text": text, "values": {}} for text in texts]
         counts = {"accepted": 1, "skipped": 0, "failed": [], "failed_count": 0}
         body = counts | {"warnings": texts, "remarks": remarks}
-        self.send(link, Reply(request.id, True, "ImportResult", "gary", NOON_MS, body))
+        self.send(link, ReplyPage(request.id, True, "ImportResult", "gary", NOON_MS, body))
 
 
 def test_a_long_import_has_the_remarks_of_all_its_batches(tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ import pytest
 from parkingd.carpark.api.commands import ReadLot
 from parkingd.carpark.api.outcomes import Lot
 from parkingd.control import server as server_module
-from parkingd.control.calls import Arrival, NodeCalls
+from parkingd.control.calls import NodeCalls, RequestArrival
 from parkingd.system.clock import boot_ms
 from tests.support.control_fake import running, vehicle_rows
 from tests.support.outcomes import outcome
@@ -35,7 +35,7 @@ def begin(calls, coroutine):
 
 def test_the_node_learns_the_arrival_and_whether_the_client_has_left(server, calls):
     at_ms = boot_ms() - 9_000
-    for arrival in (None, Arrival(at_ms), Arrival(at_ms, lambda: True)):
+    for arrival in (None, RequestArrival(at_ms), RequestArrival(at_ms, lambda: True)):
         begin(calls, calls.call("enter", CAR, arrival)).result()
     times = [(left_ms > 0, arrived_ms) for left_ms, arrived_ms in server.times]
     assert times == [(True, None), (True, at_ms), (False, None)]
@@ -46,7 +46,7 @@ def test_the_node_learns_the_arrival_and_whether_the_client_has_left(server, cal
 def test_the_node_learns_that_a_call_was_abandoned(server, calls, cause):
     server.node.silent, left = True, threading.Event()
     timeout_s = 0.01 if cause == "timeout" else 600
-    call = begin(calls, calls.call("enter", CAR, Arrival(boot_ms(), left.is_set), timeout_s))
+    call = begin(calls, calls.call("enter", CAR, RequestArrival(boot_ms(), left.is_set), timeout_s))
     until(lambda: server.node.seen)
     {"client leaves": left.set, "task is cancelled": call.cancel, "timeout": call.exception}[
         cause

@@ -21,8 +21,8 @@ from parkingd.errors import ConfigError
 from parkingd.formats.control import zmtp
 from parkingd.formats.control.control_wire import (
     REQUEST_BYTES_MAX,
-    Reply,
-    Request,
+    ControlRequest,
+    ReplyPage,
     decode_reply,
     encode_request,
 )
@@ -71,7 +71,7 @@ def request(id_: int, verb: str, deadline_ms: int = 5_000, **args: object) -> by
     return bytes(msgpack.packb(fields))
 
 
-def answer(client: Client) -> Reply:
+def answer(client: Client) -> ReplyPage:
     assert client.poll(TIMEOUT_S * 1_000), "no answer"
     return decode_reply(client.recv())
 
@@ -421,7 +421,7 @@ def test_the_node_receives_the_time_of_the_first_attempt(
     client, now_ms = connect(server), boot_ms()
     args: dict[object, object] = {"plate": "A1", "gate": 1}
     for id_, first_ms in enumerate((now_ms - 30_000, now_ms + 30_000, None)):
-        client.send(encode_request(Request(id_, "exit", args, 5_000, None, first_ms)))
+        client.send(encode_request(ControlRequest(id_, "exit", args, 5_000, None, first_ms)))
         assert answer(client).kind == "Exit"
     retried, from_future, old = (each for each in server.node.seen if isinstance(each, RecordExit))
     assert retried.asked_ms == now_ms - 30_000
@@ -458,4 +458,4 @@ def test_requests_are_executed_even_if_their_client_disconnects_at_once(server, 
 
 @pytest.mark.parametrize(("until_ms", "deadline_ms"), [(3_000, 3_000), (9_000, 6_000)])
 def test_a_deadline_is_at_most_one_timeout_away(until_ms: int, deadline_ms: int) -> None:
-    assert times_of(Request(1, "exit", {}, 5_000, until_ms), 1_000)[0] == deadline_ms
+    assert times_of(ControlRequest(1, "exit", {}, 5_000, until_ms), 1_000)[0] == deadline_ms

@@ -13,7 +13,7 @@ from parkingd.core.events.kinds import (
     Listing,
     Setting,
 )
-from parkingd.core.events.terms import Booking, Terms
+from parkingd.core.events.terms import BookedPeriod, Terms
 from parkingd.core.state.lot_state import LotState
 
 HEART = "\U0001fa77"
@@ -47,7 +47,7 @@ def test_the_checksums_do_not_depend_on_the_version_of_python():
 
 def other(value):
     if value is None:
-        return Booking("season", 5, None)
+        return BookedPeriod("season", 5, None)
     if value == ():
         return (0,)
     if isinstance(value, bool):

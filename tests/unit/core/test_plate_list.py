@@ -4,7 +4,7 @@ import pytest
 
 from parkingd.core.events.erased import ALL_PLATES, erased_event, erased_key, erasure_register
 from parkingd.core.events.kinds import ACCESS_ALLOWED, ACCESS_NONE, Listing, Setting
-from parkingd.core.events.terms import Booking, Terms
+from parkingd.core.events.terms import BookedPeriod, Terms
 from parkingd.core.plates.normalization import REGION_MARK
 from tests.support.sites import START_MS, dot, sites
 
@@ -31,7 +31,7 @@ def test_only_a_piece_of_a_booking_yields_to_the_ticket_of_another_spelling(own_
     """Version 0.6.0 copies the field ``booking`` to periods of other groups."""
     (a,) = sites(1)
     allow(a, "KA1", "guests")
-    allow(a, GERMAN, own_group, booking=Booking("hotel", 0, None))
+    allow(a, GERMAN, own_group, booking=BookedPeriod("hotel", 0, None))
     assert a.state.rights_of(GERMAN, START_MS).group == group
 
 

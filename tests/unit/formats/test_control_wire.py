@@ -10,17 +10,17 @@ from parkingd.errors import WireError
 from parkingd.formats.control.control_wire import (
     DEADLINE_MS_MAX,
     REQUEST_BYTES_MAX,
-    BadRequest,
-    Reply,
-    Request,
+    ControlRequest,
+    InvalidRequest,
+    ReplyPage,
     decode_reply,
     decode_request_untrusted,
     encode_reply,
     encode_request,
 )
 
-REQUEST = Request(7, "track", {"plate": "A", "request": b"0" * 16}, 5_000)
-REPLY = Reply(7, False, "VehicleList", "gary", 10**12, {"rows": [["A", 1, 2**64 - 1]]})
+REQUEST = ControlRequest(7, "track", {"plate": "A", "request": b"0" * 16}, 5_000)
+REPLY = ReplyPage(7, False, "VehicleList", "gary", 10**12, {"rows": [["A", 1, 2**64 - 1]]})
 
 
 def fields(**changes: object) -> bytes:
@@ -80,7 +80,7 @@ def test_a_frame_without_a_valid_id_is_a_wire_error(frame: bytes) -> None:
 )
 def test_a_bad_request_with_an_id_can_be_answered(changes: dict[str, object]) -> None:
     bad = decode_request_untrusted(fields(**changes))
-    assert isinstance(bad, BadRequest)
+    assert isinstance(bad, InvalidRequest)
     assert bad.id == 7
 
 

@@ -22,7 +22,7 @@ from parkingd.protocol.wire.reports import (
     Delivery,
     EmptySlot,
     EndpointState,
-    Machine,
+    MachineReport,
     OfficeAddress,
     State,
     WaitingDriver,
@@ -79,7 +79,7 @@ GOLDEN = [
         "9ba76172726976616caa7761732064656e696564c214a54e6f727468000000c00aa3414231",
     ),
     (
-        Machine(
+        MachineReport(
             "shared",
             True,
             ("h1", "h2"),
@@ -138,7 +138,7 @@ def test_a_report_has_the_bytes_that_the_previous_release_reads(state: State, go
 
 @pytest.mark.parametrize("api", [None, ApiPort(65_536, False)], ids=["none", "no valid port"])
 def test_a_machine_without_an_api_port_arrives_without_one(api: ApiPort | None) -> None:
-    machine = Machine("shared", True, (), "unable", "", "", False, api, ())
+    machine = MachineReport("shared", True, (), "unable", "", "", False, api, ())
     assert received(flat(machine)).state.api is None
 
 

@@ -3,7 +3,7 @@
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, Occurrence
 from parkingd.protocol.values.past import Compare, ListChanges, ReadPage, ReadPast, TakePage
-from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.counts_table import PeriodCounts
 from parkingd.storage.history.journal_table import greatest_seq
 from tests.support.memory_history import MemoryHistory
 
@@ -59,7 +59,7 @@ def past_of(history: MemoryHistory, **conditions: object) -> tuple[Occurrence, .
     return history.run(ReadPast(LineFilter(**conditions), 10_000, is_newest_first=False)).lines
 
 
-def all_counts(history: MemoryHistory, since_ms: int = 0) -> Counts:
+def all_counts(history: MemoryHistory, since_ms: int = 0) -> PeriodCounts:
     """All counts, page by page."""
     gates, lot = [], []
     while True:

@@ -15,7 +15,7 @@ from parkingd.protocol.api.facts import Persisted
 from parkingd.storage.backup import backup
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.disk.paced_writer import PacedWriter
-from parkingd.storage.history.counts_table import Counts
+from parkingd.storage.history.counts_table import PeriodCounts
 from parkingd.storage.state.database import COPY_CACHE_KIB, Database
 from parkingd.storage.store import SqliteStore
 from parkingd.system.pace import STEP_BYTES
@@ -62,7 +62,7 @@ def test_a_sync_that_hangs_delays_no_commit_and_no_query(store, facts, tmp_path,
     store.submit(Persist(records=((7, ROWS + 1, b"late"),), token=2))
     assert facts.get(timeout=TIMEOUT_S).token == 2
     store.read_counts(0, results.put)
-    assert isinstance(results.get(timeout=TIMEOUT_S), Counts)
+    assert isinstance(results.get(timeout=TIMEOUT_S), PeriodCounts)
     assert not (tmp_path / "second.db.partial").exists()
     release.set()
     assert [results.get(timeout=TIMEOUT_S) for _ in range(2)] == [None, None]

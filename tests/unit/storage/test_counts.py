@@ -20,7 +20,7 @@ from parkingd.storage import store as store_module
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.ephemeral_store import EphemeralStore
 from parkingd.storage.history import counter, counts_table
-from parkingd.storage.history.counts_table import KEPT_LONGER_MS, READ_MS_MAX, Counts
+from parkingd.storage.history.counts_table import KEPT_LONGER_MS, READ_MS_MAX, PeriodCounts
 from parkingd.storage.history.journal import line_document
 from parkingd.storage.state.database import Database
 from parkingd.storage.store import SqliteStore
@@ -47,7 +47,7 @@ def commit(database: Database, batch: Persist) -> None:
     database.commit()
 
 
-def read(database: Database, since_ms: int = 0) -> Counts:
+def read(database: Database, since_ms: int = 0) -> PeriodCounts:
     """Read all counts, page by page."""
     gates, lot = [], []
     while True:
@@ -152,7 +152,9 @@ def test_a_long_period_is_paged_without_gaps_or_overlaps(database: Database) -> 
     assert read(database).gates == expected(lines)[0]
     assert read(database, MONDAY_MS + 1).gates == expected(lines[1:])[0]
     assert run_steps(database.history.counts(MONDAY_MS)).next_ms == MONDAY_MS + READ_MS_MAX
-    assert run_steps(database.history.counts(MONDAY_MS + 301 * DAY_MS)) == Counts(0, None, [], [])
+    assert run_steps(database.history.counts(MONDAY_MS + 301 * DAY_MS)) == PeriodCounts(
+        0, None, [], []
+    )
 
 
 def test_an_old_imported_car_does_not_move_the_start_of_the_counts(database: Database) -> None:
@@ -188,19 +190,19 @@ def test_a_read_includes_all_lines_that_were_written_before_it(
     monkeypatch.setattr(counter, "STEP_LINES", 10)
     data_dir = DataDir.open(tmp_path / "n", cluster="c", name="n")
     store, _ = SqliteStore.open(data_dir, wall_ms=MONDAY_MS, on_fact=lambda fact: None)
-    answers: queue.SimpleQueue[Counts | StorageError] = queue.SimpleQueue()
+    answers: queue.SimpleQueue[PeriodCounts | StorageError] = queue.SimpleQueue()
     lines = traffic(200)
     store.submit(Persist(journal=tuple(lines[:150]), token=1))
     store.read_counts(0, answers.put)
     store.submit(Persist(journal=tuple(lines[150:]), token=2))
     first = answers.get(timeout=TIMEOUT_S)
-    assert isinstance(first, Counts)
+    assert isinstance(first, PeriodCounts)
     assert sum(count[2] for count in first.gates) >= len(
         [each for each in lines[:150] if each.type in ("entered", "admitted")]
     )
     store.read_counts(0, answers.put)
     second = answers.get(timeout=TIMEOUT_S)
-    assert isinstance(second, Counts)
+    assert isinstance(second, PeriodCounts)
     assert second.gates == expected(lines)[0]
     assert store.close(TIMEOUT_S)
     data_dir.close()
@@ -216,7 +218,7 @@ def test_a_rest_defers_background_work_but_not_a_client(
     store.submit(Persist(journal=tuple(traffic(20)), token=1))
     store.query_past(ListChanges(0), answers.put)
     store.read_counts(0, answers.put)
-    assert isinstance(answers.get(timeout=TIMEOUT_S), Counts)
+    assert isinstance(answers.get(timeout=TIMEOUT_S), PeriodCounts)
     assert answers.empty()
     monkeypatch.undo()
     store.submit(Persist(token=2))
@@ -250,6 +252,6 @@ def test_long_background_jobs_run_one_after_the_other(tmp_path, monkeypatch) -> 
 
 def test_an_ephemeral_node_reports_that_it_keeps_no_counts() -> None:
     store, _ = EphemeralStore.open(wall_ms=MONDAY_MS, on_fact=lambda fact: None)
-    answers: list[Counts | StorageError] = []
+    answers: list[PeriodCounts | StorageError] = []
     store.read_counts(0, answers.append)
     assert isinstance(answers[0], StorageError)

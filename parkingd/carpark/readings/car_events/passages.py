@@ -53,7 +53,7 @@ CHAIN_MAX: Final = 256
 """The most legs, and the most revisions, that are remembered of one passage."""
 
 
-class Message(NamedTuple):
+class PassageMessage(NamedTuple):
     """One message of a passage."""
 
     passage: Passage
@@ -67,7 +67,7 @@ class Message(NamedTuple):
     """The wall time of the reading."""
 
 
-class Step(Enum):
+class PassageStep(Enum):
     """What a message does to the recorded entry or exit of its car."""
 
     RECORD = auto()
@@ -85,19 +85,21 @@ class Placed(NamedTuple):
     """A message about a car at a gate, and what it does given the earlier messages about that
     car."""
 
-    message: Message
-    step: Step
+    message: PassageMessage
+    step: PassageStep
     next_id: bytes
     """The request id of the next leg."""
     leg: Leg | None = None
-    """The last leg. With `Step.RECORD`: the withdrawn leg that the new one replaces, if any."""
+    """The last leg. With `PassageStep.RECORD`: the withdrawn leg that the new one replaces, if
+    any."""
     warning: str = WARNING_READ_AGAIN
-    """With `Step.KEEP`: why nothing changes. Empty for a retry of the message that began a leg."""
+    """With `PassageStep.KEEP`: why nothing changes. Empty for a retry of the message that began a
+    leg."""
     is_retry: bool = False
     """The id of the message is known, and ``warning`` is that of its first response."""
 
 
-def place(shared: NodeContext, message: Message) -> Placed | Failure:
+def place(shared: NodeContext, message: PassageMessage) -> Placed | Failure:
     """Decide what this message does. Fails if its request id was used for another request."""
     state = shared.replica.state
     stays, passage = state.stays, message.passage
@@ -106,12 +108,12 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
     if isinstance(retried, Failure):
         return retried
     if not ids:
-        return Placed(message, Step.RECORD, next_id)
+        return Placed(message, PassageStep.RECORD, next_id)
     ended = _noted(stays, ids[-1], ending_id(ids[-1]))
     withdrawn = _noted(stays, ids[-1], withdrawal_id(ids[-1]))
     leg = ended or withdrawn or leg_of(stays, ids[-1], message.gate)
     assert leg is not None
-    keep = Placed(message, Step.KEEP, next_id, leg)
+    keep = Placed(message, PassageStep.KEEP, next_id, leg)
     if retried is not None:
         return keep._replace(warning=_first_warning(stays, ids, keep, retried), is_retry=True)
     is_exit = message.is_entry is not True and leg.stay is None
@@ -120,15 +122,15 @@ def place(shared: NodeContext, message: Message) -> Placed | Failure:
     else:
         meant = message
     if _is_other_car(stays, leg, meant):
-        return Placed(message, Step.RECORD, next_id)
+        return Placed(message, PassageStep.RECORD, next_id)
     last, _ = _last_revision(stays, passage)
     lead = 0 if last is None or passage.revision is None else passage.revision - last
     if lead < 0:
         return keep._replace(warning=WARNING_SUPERSEDED)
     if ended and lead:  # The car has come forward again.
-        return Placed(message, Step.RECORD, next_id)
+        return Placed(message, PassageStep.RECORD, next_id)
     if withdrawn and not ended:
-        return keep._replace(step=Step.RECORD)
+        return keep._replace(step=PassageStep.RECORD)
     if leg.record is None:
         return keep._replace(warning=WARNING_PASSAGE_ENDED)
     return keep._replace(step=_change(leg, meant))
@@ -155,17 +157,17 @@ def _first_warning(stays: Stays, leg_ids: list[bytes], keep: Placed, note: Reque
     return WARNING_PASSAGE_ENDED if had_ended else WARNING_READ_AGAIN
 
 
-def _change(leg: Leg, message: Message) -> Step:
+def _change(leg: Leg, message: PassageMessage) -> PassageStep:
     """What a message that is not outdated does to an entry or exit (``leg``) that is still
     recorded."""
     if message.is_entry != (leg.stay is not None):
-        return Step.WITHDRAW
+        return PassageStep.WITHDRAW
     if message.plate is None or may_be_same_car(message.plate, leg.plate):
-        return Step.KEEP
-    return Step.CORRECT if message.is_entry else Step.WITHDRAW
+        return PassageStep.KEEP
+    return PassageStep.CORRECT if message.is_entry else PassageStep.WITHDRAW
 
 
-def _is_other_car(stays: Stays, leg: Leg, message: Message) -> bool:
+def _is_other_car(stays: Stays, leg: Leg, message: PassageMessage) -> bool:
     """Whether the message is about another car, or another visit, than the recorded entry or exit
     ``leg``."""
     plate = message.plate
@@ -194,14 +196,14 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
     notes = [] if own_id is None else [removals.remembered_id(plate, own_id)]
     # A retry must tell whether its message began the leg. The note of its id shows that by
     # following the leg's event directly, and a second note is needed only if it does not.
-    leg = stays.request_effect(placed.next_id) if placed.step is Step.RECORD else None
+    leg = stays.request_effect(placed.next_id) if placed.step is PassageStep.RECORD else None
     if own_id and leg and effect_dot(leg) != (shared.replica_id, shared.replica.own_seq):
         notes.append(removals.remembered_id(plate, _beginning_id(own_id)))
     if revision is not None and placed.warning != WARNING_SUPERSEDED:
         last, next_id = _last_revision(stays, message.passage)
         if revision != last and next_id not in stays.requests:
             notes.append(removals.remembered_revision(revision, next_id))
-    if placed.step is Step.CORRECT and placed.leg is not None:
+    if placed.step is PassageStep.CORRECT and placed.leg is not None:
         stay = placed.leg.record
         if stay is not None and id_of(stay) != placed.leg.id:  # Only its plate leads to the stay.
             notes.append(removals.second_entry_reading(plate, placed.next_id))
@@ -223,7 +225,7 @@ def note_backed_out(shared: NodeContext, placed: Placed, now: Now) -> None:
     shared.replica.mint(ending, shared.event_time_ms(now))
 
 
-def _own_id(message: Message) -> bytes | None:
+def _own_id(message: PassageMessage) -> bytes | None:
     return None if message.request == message.passage.id else message.request
 
 

@@ -1,4 +1,5 @@
-"""The twin of `Connection` for a node on another machine: see `formats.control.control_http`.
+"""The counterpart of `ControlConnection` for a node on another machine: see
+`formats.control.control_http`.
 
 HTTP answers one request at a time, so further requests wait here, in their order. Whatever else
 responds, such as the port's own refusal or a proxy, becomes an error reply.
@@ -16,13 +17,13 @@ import h11
 import msgpack  # type: ignore[import-untyped]
 
 from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_NOT_PERMITTED
-from parkingd.client.control.remote.link import Link
+from parkingd.client.control.remote.link import HttpLink
 from parkingd.errors import WireError
 from parkingd.formats.control.control_http import CONTENT_TYPE, PATH_PREFIX, take_frames
 from parkingd.formats.control.control_wire import (
     REQUEST_BYTES_MAX,
-    Reply,
-    Request,
+    ControlRequest,
+    ReplyPage,
     decode_request_untrusted,
     encode_reply,
 )
@@ -37,15 +38,15 @@ class RemoteNode(NamedTuple):
     """What a connection needs of its node, and of the list to which that belongs."""
 
     name: str
-    dial: Callable[[float], Link]
+    dial: Callable[[float], HttpLink]
     is_frozen: Callable[[float], bool]
     """Whether the node is lost to a request that has heard nothing since this monotonic time."""
     is_current: Callable[[], bool]
     pass_over: Callable[[], None]
 
 
-class _Pending(NamedTuple):
-    request: Request
+class _PendingRequest(NamedTuple):
+    request: ControlRequest
     frame: bytes
 
 
@@ -57,10 +58,10 @@ class HttpConnection:
         self.name = node.name
         self._node = node
         self._headers = (("Authorization", f"Bearer {token}"), ("Content-Type", CONTENT_TYPE))
-        self._link: Link | None = node.dial(timeout_s)
+        self._link: HttpLink | None = node.dial(timeout_s)
         """None after the server has announced that it closes the connection."""
-        self._unsent: deque[_Pending] = deque()
-        self._sent: Request | None = None
+        self._unsent: deque[_PendingRequest] = deque()
+        self._sent: ControlRequest | None = None
         self._head: h11.Response | None = None
         self._body = bytearray()
         self._frames: deque[bytes] = deque()
@@ -89,9 +90,9 @@ class HttpConnection:
     def send(self, frame: bytes, _wait_s: float, may_write: Callable[[], bool], /) -> None:
         """Send one request, or queue it. If the connection has ended, the request is dropped."""
         request = decode_request_untrusted(frame)
-        if self.has_ended or not isinstance(request, Request):
+        if self.has_ended or not isinstance(request, ControlRequest):
             return
-        self._unsent.append(_Pending(request, frame))
+        self._unsent.append(_PendingRequest(request, frame))
         try:
             self._send_next(may_write)
         except OSError:
@@ -167,14 +168,14 @@ class HttpConnection:
     def _has_frames(self) -> bool:
         return bool(self._head and (b"content-type", CONTENT_TYPE.encode()) in self._head.headers)
 
-    def _end_response(self, request: Request) -> None:
+    def _end_response(self, request: ControlRequest) -> None:
         assert self._head is not None
         assert self._link is not None
         if not self._has_frames():
             node, error = _failure(self._node.name, self._head.status_code, bytes(self._body))
             if error["code"] in (CODE_NO_DAEMON, CODE_DAEMON_STOPPED):
                 self.pass_over()
-            reply = Reply(request.id, True, "Error", node, 0, error)
+            reply = ReplyPage(request.id, True, "Error", node, 0, error)
             self._frames.append(encode_reply(reply, msgpack.packb))
         elif self._body or not self._is_answered:
             raise WireError("truncated")

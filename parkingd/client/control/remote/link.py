@@ -26,7 +26,7 @@ _PORTS: Final = {"https": 443, "http": 80}
 _PLAIN_URL: Final = re.compile(r"https?://[\w.:\[\]%~/-]+", re.ASCII)
 
 
-class Address(NamedTuple):
+class ApiAddress(NamedTuple):
     """Where a node's HTTP API is."""
 
     is_tls: bool
@@ -38,14 +38,14 @@ class Address(NamedTuple):
     """The path under which a proxy serves the node."""
 
 
-def parse_address(url: str) -> Address:
+def parse_address(url: str) -> ApiAddress:
     """Raises UsageError, which does not repeat the text, because it may contain a token."""
     try:
         parts = urlsplit(url)
         if _PLAIN_URL.fullmatch(url) and (host := parts.hostname) and host.encode("idna"):
             port = parts.port or _PORTS[parts.scheme]
             prefix = parts.path.rstrip("/")
-            return Address(parts.scheme == "https", host, port, parts.netloc, prefix)
+            return ApiAddress(parts.scheme == "https", host, port, parts.netloc, prefix)
     except ValueError:
         pass
     raise UsageError(
@@ -69,10 +69,10 @@ def tls_context(ca_file: str | None) -> ssl.SSLContext:
     return context
 
 
-class Link:
+class HttpLink:
     """Carries one request at a time. The constructor connects. Everything raises OSError."""
 
-    def __init__(self, address: Address, tls: ssl.SSLContext | None, timeout_s: float) -> None:
+    def __init__(self, address: ApiAddress, tls: ssl.SSLContext | None, timeout_s: float) -> None:
         self._address = address
         self._wire = h11.Connection(h11.CLIENT)
         until_s = time.monotonic() + timeout_s

@@ -15,8 +15,8 @@ from typing import Final
 
 from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.control.remote.http_connection import HttpConnection, RemoteNode
-from parkingd.client.control.remote.link import Address, Link, parse_address, tls_context
-from parkingd.client.control.remote.probe import ANSWER_S, Probe
+from parkingd.client.control.remote.link import ApiAddress, HttpLink, parse_address, tls_context
+from parkingd.client.control.remote.probe import ANSWER_S, NodeProbe
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 
@@ -67,10 +67,10 @@ class RemoteNodes:
                 raise _unreachable(faults)
             share_s *= 2  # The network may be slow.
 
-    def _node(self, index: int, address: Address, tls: ssl.SSLContext | None) -> RemoteNode:
-        dial = partial(Link, address, tls)
+    def _node(self, index: int, address: ApiAddress, tls: ssl.SSLContext | None) -> RemoteNode:
+        dial = partial(HttpLink, address, tls)
         # A client with one address has nowhere to go, so it waits as a local client does.
-        is_frozen = Probe(dial).has_failed if self.has_several else lambda _: False
+        is_frozen = NodeProbe(dial).has_failed if self.has_several else lambda _: False
         pass_over = partial(self._pass_over, index)
         return RemoteNode(address.name, dial, is_frozen, lambda: self._index == index, pass_over)
 

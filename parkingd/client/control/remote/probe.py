@@ -15,7 +15,7 @@ from typing import Final
 
 import h11
 
-from parkingd.client.control.remote.link import Link
+from parkingd.client.control.remote.link import HttpLink
 
 SILENT_S: Final = 0.75
 """A node that has been silent for this long is probed. If halved, a long poll costs twice as many
@@ -25,10 +25,10 @@ ANSWER_S: Final = 1.0
 """The time that a node has for a probe, including a new connection."""
 
 
-class Probe:
+class NodeProbe:
     """Watches one node for all connections to it. Thread-safe."""
 
-    def __init__(self, dial: Callable[[float], Link]) -> None:
+    def __init__(self, dial: Callable[[float], HttpLink]) -> None:
         self._dial = dial
         self._running = threading.Lock()
         self._needed_s = self._failed_s = -math.inf
@@ -69,7 +69,7 @@ class Probe:
                     time.sleep(SILENT_S)
 
 
-def _ask(link: Link, until_s: float) -> None:
+def _ask(link: HttpLink, until_s: float) -> None:
     """Send one probe, and read its response. Raises OSError."""
     link.send("OPTIONS", "/v1/lot", until_s - time.monotonic())
     while (left_s := until_s - time.monotonic()) > 0:

@@ -27,7 +27,7 @@ from parkingd.core.state.merge_notes import (
     FOUNDING_VALUES,
     Dropped,
     Keys,
-    Note,
+    MergeNote,
     RegisterState,
     defended_keys,
     fits_note,
@@ -228,7 +228,7 @@ class PreMergeState:
         initially that of its own lot."""
         if keys in self._adopted:
             return self._adopted[keys]
-        own = self._registers.get(keys, RegisterState((AUTO,), Note(Source.DEFAULT)))
+        own = self._registers.get(keys, RegisterState((AUTO,), MergeNote(Source.DEFAULT)))
         is_foreign = own.dot is not None and self._is_foreign(own.dot[DOT_ORIGIN])
         if is_foreign and own.note.behind is not None:
             return self.proposal_of(own, own.note.behind)

@@ -10,7 +10,7 @@ from hashlib import blake2b
 from typing import Final
 
 from parkingd.protocol.api.event_types import DENIED, ENTRIES, EXITS
-from parkingd.protocol.history.past.verdicts import Line, default_more, rank, stored_verdict
+from parkingd.protocol.history.past.verdicts import SharedLine, default_more, rank, stored_verdict
 from parkingd.protocol.values.lines import COUNT, DENIAL_SUMMARY
 from parkingd.protocol.values.past import QuarterCounts
 
@@ -52,7 +52,7 @@ class Tally:
         """The occupancy after the entries of the current millisecond."""
         self._groups: dict[tuple[int, bool], int] = defaultdict(int)
 
-    def add(self, lines: Sequence[Line]) -> None:
+    def add(self, lines: Sequence[SharedLine]) -> None:
         """Count these lines."""
         groups, total, high, rise = self._groups, self._more, self._high, self._rise
         for line in lines:
@@ -73,7 +73,7 @@ class Tally:
         self._lines += len(lines)
         self._more, self._high, self._rise = total, high, rise
 
-    def _add_to_gate(self, line: Line, stay_s: int) -> None:
+    def _add_to_gate(self, line: SharedLine, stay_s: int) -> None:
         kind = line.type
         gate = line.gate or 0
         if kind in ENTRIES:

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import group_key
 from parkingd.protocol.api.event_types import QUARTER_MS
-from parkingd.protocol.history.past.verdicts import Line
+from parkingd.protocol.history.past.verdicts import SharedLine
 from parkingd.protocol.values.past import GroupUsage, TotalsRow
 
 STEP_ROWS: Final = 500
@@ -27,7 +27,7 @@ class Progress(NamedTuple):
     own_seq: int = 0
     copy_seq: int = -(1 << 63)
 
-    def has_seen(self, line: Line) -> bool:
+    def has_seen(self, line: SharedLine) -> bool:
         """Whether this line was stored when the totals were computed."""
         return line.seq <= (self.own_seq if line.seq > 0 else self.copy_seq)
 

@@ -18,10 +18,10 @@ from operator import attrgetter
 from typing import Final, TypeGuard
 
 from parkingd.core.count.pairing import Pairing
-from parkingd.core.count.visits import Kind, UnmatchedExit, Visit
+from parkingd.core.count.visits import ExitWithoutStay, Kind, Visit
 from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS
 from parkingd.protocol.history.past.group_totals import Progress, Totals
-from parkingd.protocol.history.past.verdicts import Line, replay_ms, stored_verdict
+from parkingd.protocol.history.past.verdicts import SharedLine, replay_ms, stored_verdict
 from parkingd.protocol.values.lines import GROUP, WAS
 from parkingd.protocol.values.past import CarInside
 
@@ -78,15 +78,15 @@ class GroupReplay:
         """The stays without an exit, oldest first, by plate. Erased plates share the key None."""
         self._last_left: dict[int | None, _Stay] = {}
         """By gate: the stay that its last exit has ended. That exit may still be withdrawn."""
-        self._unmatched: list[UnmatchedExit] = []
+        self._unmatched: list[ExitWithoutStay] = []
         """The exits that have ended no stay of their own plate, with wall milliseconds."""
         self._have_left: set[str] = set()
         """The plates of `_inside` that have an exit since they came. It may be withdrawn."""
-        self._new_unmatched: set[UnmatchedExit] = set()
+        self._new_unmatched: set[ExitWithoutStay] = set()
         """Those of `_unmatched` that the stored totals have not seen."""
         self._totals = Totals()
 
-    def add_line(self, line: Line) -> None:
+    def add_line(self, line: SharedLine) -> None:
         """Replay the next line."""
         verdict = stored_verdict(line)
         if verdict is not None and not verdict.is_counted:
@@ -122,7 +122,7 @@ class GroupReplay:
         if self._since_ms // QUARTER_MS <= quarter and quarter * QUARTER_MS < self._until_ms:
             self._totals.of(group).add_passages(quarter, cars)
 
-    def _add_exit(self, line: Line, group: str, *, is_new: bool) -> None:
+    def _add_exit(self, line: SharedLine, group: str, *, is_new: bool) -> None:
         if earlier := self._last_left.pop(line.gate, None):
             self._count(earlier)
         verdict = stored_verdict(line)
@@ -135,11 +135,11 @@ class GroupReplay:
             if line.plate in self._inside and self._inside[line.plate].since_ms <= line.at_ms:
                 self._have_left.add(line.plate)
         elif line.type == "unmatched_exit" and _is_comparable(line.plate):
-            self._unmatched.append(UnmatchedExit(line.at_ms, line.plate, line.gate or 0))
+            self._unmatched.append(ExitWithoutStay(line.at_ms, line.plate, line.gate or 0))
             if is_new:
                 self._new_unmatched.add(self._unmatched[-1])
 
-    def _withdraw_unmatched(self, line: Line) -> None:
+    def _withdraw_unmatched(self, line: SharedLine) -> None:
         """Drop the exit that this line withdraws. Both have the same time."""
         withdrawn = line.at_ms, line.plate, line.gate or 0
         first = bisect_left(self._unmatched, line.at_ms, key=_left)

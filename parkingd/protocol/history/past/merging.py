@@ -8,8 +8,8 @@ from parkingd.core.plates.normalization import without_region
 from parkingd.protocol.history.past.verdicts import (
     VERDICT,
     IsGone,
-    Line,
     LineVerdict,
+    SharedLine,
     stored_verdict,
 )
 from parkingd.protocol.values.anchors import AnchorFields
@@ -60,7 +60,7 @@ class Erasures:
         return ErasedLines(upto, until, regions)
 
 
-def identity(line: Line) -> tuple[int, int, int]:
+def identity(line: SharedLine) -> tuple[int, int, int]:
     """The key that is equal for all nodes' versions of one journal line. A denial is numbered by
     its seq in the journal, and a disk that was restored from an image uses seqs twice. So the key
     of a denial also has its original time."""
@@ -69,7 +69,7 @@ def identity(line: Line) -> tuple[int, int, int]:
     return line.replica, line.number, original_ms
 
 
-def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line:
+def merged_line(own: SharedLine, other: SharedLine, is_gone: IsGone, oldest_ms: int) -> SharedLine:
     """Merge two versions of a journal line: ``own`` with the winning member name, time and verdict
     (what the line counts). Returns the same object if nothing changes.
 
@@ -110,7 +110,7 @@ def merged_line(own: Line, other: Line, is_gone: IsGone, oldest_ms: int) -> Line
     return line
 
 
-def _time_precedence(line: Line, oldest_ms: int) -> tuple[bool, int, int]:
+def _time_precedence(line: SharedLine, oldest_ms: int) -> tuple[bool, int, int]:
     """Of two versions of a line, the time of the one with the smaller value wins."""
     return line.at_ms < oldest_ms, -line.integer(MOVES), line.at_ms
 

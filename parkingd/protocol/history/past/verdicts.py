@@ -54,7 +54,7 @@ _STORED: Final = re.compile(f"([01]) {_NUMBER} {_NUMBER} {_NUMBER}")
 _DETAIL_NUMBER_MAX: Final = 2**40
 
 
-class Line(NamedTuple):
+class SharedLine(NamedTuple):
     """A stored journal line of the kind that nodes exchange. Its fields are those of
     `Occurrence`."""
 
@@ -133,21 +133,21 @@ type IsGone = Callable[[str, int], bool]
 """Whether the lines of this plate and time have expired or were erased."""
 
 
-def stored_verdict(line: Line) -> LineVerdict | None:
+def stored_verdict(line: SharedLine) -> LineVerdict | None:
     """What this journal line counts, as stored with it; None if the default of its type applies."""
     if VERDICT in line.detail and (found := _STORED.fullmatch(str(line.detail[VERDICT]))):
         return LineVerdict(*map(int, found.groups()))
     return LineVerdict(1, line.integer(MORE)) if line.type == RECOUNTED else None
 
 
-def default_more(line: Line) -> int:
+def default_more(line: SharedLine) -> int:
     """The change in occupancy if no earlier line of the car is known."""
     if line.type == "redated":
         return 1 if line.detail.get("what") == "entry" else 0
     return _DEFAULT_MORE.get(line.type, 0)
 
 
-def rank(line: Line) -> int:
+def rank(line: SharedLine) -> int:
     """The sort key among journal lines of the same millisecond. The end of an earlier stay precedes
     entries."""
     if line.type == "exited" and line.integer("stay_s") > 0:
@@ -157,7 +157,7 @@ def rank(line: Line) -> int:
     return _RANKS.get(line.type, 0)
 
 
-def replay_ms(line: Line) -> int:
+def replay_ms(line: SharedLine) -> int:
     """The time by which a journal line is ordered for counting: its own time, or for a plate
     correction the time of the corrected entry."""
     if line.type == "corrected":
@@ -165,12 +165,12 @@ def replay_ms(line: Line) -> int:
     return line.at_ms
 
 
-def order(line: Line) -> tuple[int, int, int, int, int]:
+def order(line: SharedLine) -> tuple[int, int, int, int, int]:
     """The key that sorts lines equally on every node."""
     return replay_ms(line), rank(line), line.at_ms, line.replica, abs(line.number)
 
 
-def plates_of(line: Line) -> tuple[str, ...]:
+def plates_of(line: SharedLine) -> tuple[str, ...]:
     """The plates whose journal lines may count differently because of this line."""
     if line.type not in JUDGED_TYPES:
         return ()
@@ -179,11 +179,11 @@ def plates_of(line: Line) -> tuple[str, ...]:
     return (*plates, was) if isinstance(was, str) and was != line.plate else plates
 
 
-def _request_of(line: Line) -> tuple[str, str]:
+def _request_of(line: SharedLine) -> tuple[str, str]:
     return line.request, _DIRECTIONS.get(line.type, line.type)
 
 
-def _is_inside_after(line: Line) -> bool | None:
+def _is_inside_after(line: SharedLine) -> bool | None:
     """Whether the car is inside after this journal line; None if the line does not say. A removal
     without a request does not say, because it ends only stays that were already hidden."""
     if line.type == "redated":
@@ -193,7 +193,7 @@ def _is_inside_after(line: Line) -> bool | None:
     return _IS_INSIDE_AFTER.get(line.type)
 
 
-def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict | None:
+def _against(line: SharedLine, was_inside: bool | None, basis_ms: int) -> LineVerdict | None:
     """What this journal line counts, given whether its car was inside before; None if the default
     of its type applies. The line must not repeat an earlier request."""
     is_inside = _is_inside_after(line)
@@ -213,7 +213,7 @@ def _against(line: Line, was_inside: bool | None, basis_ms: int) -> LineVerdict 
 
 
 def _was_inside(
-    line: Line, by_replay: bool | None, last_ms: int, shared_since_ms: int
+    line: SharedLine, by_replay: bool | None, last_ms: int, shared_since_ms: int
 ) -> bool | None:
     """Whether the car was inside before this journal line. ``by_replay`` is the answer of the
     previous line, which has the time ``last_ms``.
@@ -234,8 +234,8 @@ def _was_inside(
 
 
 def judge(
-    plate: str, lines: Iterable[Line], since_ms: int, is_gone: IsGone, shared_since_ms: int
-) -> Iterator[tuple[Line, LineVerdict | None]]:
+    plate: str, lines: Iterable[SharedLine], since_ms: int, is_gone: IsGone, shared_since_ms: int
+) -> Iterator[tuple[SharedLine, LineVerdict | None]]:
     """Recompute the verdicts of a plate's journal lines (what each line counts), by replaying the
     lines in time order. Yields each line from ``since_ms`` on whose verdict changes, with the new
     verdict.
@@ -287,11 +287,11 @@ class Twins:
     VERDICT: Final = LineVerdict(0, 0)
 
     def __init__(self) -> None:
-        self._firsts: dict[tuple[str, str], tuple[Line, int]] = {}
+        self._firsts: dict[tuple[str, str], tuple[SharedLine, int]] = {}
         """By request: its line, and the place of that line among those of its plate."""
         self._places: dict[str | None, int] = {}
 
-    def among(self, lines: Sequence[Line]) -> list[Line]:
+    def among(self, lines: Sequence[SharedLine]) -> list[SharedLine]:
         """The journal lines that newly turn out to repeat a request, among these lines and the
         lines of earlier calls. Calls must come in time order."""
         firsts, places, repeats = self._firsts, self._places, []
@@ -317,14 +317,14 @@ class Twins:
         return repeats
 
 
-def _original_order(line: Line) -> tuple[int, ...]:
+def _original_order(line: SharedLine) -> tuple[int, ...]:
     """The order by the time that the origin first gave, which is the same on every node."""
     return order(
         line._replace(at_ms=line.at_ms - line.duration_ms(MOVED) + line.duration_ms(AHEAD))
     )
 
 
-def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
+def _are_twins(one: SharedLine, other: SharedLine, lines_apart: int) -> bool:
     apart_ms = abs(one.at_ms - other.at_ms)
     if one.type == DENIED:
         is_one_car = apart_ms <= TWIN_MS or one.plate == other.plate
@@ -341,7 +341,7 @@ def _are_twins(one: Line, other: Line, lines_apart: int) -> bool:
     return _is_later_copied(one, other) and _are_similar(one.plate, other.plate)
 
 
-def _is_later_copied(one: Line, other: Line) -> bool:
+def _is_later_copied(one: SharedLine, other: SharedLine) -> bool:
     """Whether the later of two lines was copied from another node. The time of an own line is less
     certain: it may still be replaced by its time of arrival at another node."""
     return max(one, other, key=order).seq < 0

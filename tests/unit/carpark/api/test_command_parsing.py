@@ -7,12 +7,12 @@ from parkingd.carpark.api.commands import (
     LINES_MAX,
     VERBS,
     AskToEnter,
-    Backup,
     Direct,
     Invite,
-    Join,
+    JoinAddress,
+    MakeBackup,
     ReadJournal,
-    Version,
+    ReadVersion,
 )
 from parkingd.carpark.api.list_arguments import TERM_ARGUMENTS
 from parkingd.core.cars.tickets import EXPLICIT
@@ -146,8 +146,8 @@ def test_parsing_does_not_modify_the_argument_map() -> None:
 
 
 def test_direct_verbs_are_parsed_too() -> None:
-    assert parse_command("version", {}) == Version()
-    assert parse_command("backup", {"path": "/b"}) == Backup("/b")
+    assert parse_command("version", {}) == ReadVersion()
+    assert parse_command("backup", {"path": "/b"}) == MakeBackup("/b")
     for path in ("b", "", "/a\0b", "/" + "a" * 4_096, 7):
         with pytest.raises(UsageError):
             parse_command("backup", {"path": path})
@@ -157,7 +157,9 @@ def test_direct_verbs_are_parsed_too() -> None:
 
 def test_the_verbs_that_add_a_machine_are_parsed() -> None:
     assert parse_command("invite", {"valid_s": 60}) == Invite(60)
-    assert parse_command("join", {"host": "gate-2.lan", "port": 7744}) == Join("gate-2.lan", 7744)
+    assert parse_command("join", {"host": "gate-2.lan", "port": 7744}) == JoinAddress(
+        "gate-2.lan", 7744
+    )
     for verb, args in (
         ("invite", {}),
         ("invite", {"valid_s": 0}),

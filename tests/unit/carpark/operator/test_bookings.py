@@ -6,7 +6,7 @@ from parkingd.carpark.api.command_parsing import parse_command
 from parkingd.carpark.api.commands import MoveTicket, UnlistPlate
 from parkingd.carpark.api.outcomes import Change
 from parkingd.core.cars.tickets import Ticket
-from parkingd.core.events.terms import Booking, Terms
+from parkingd.core.events.terms import BookedPeriod, Terms
 from parkingd.errors import UsageError, WireError
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.protocol.replication.rerecording import _body_of
@@ -171,12 +171,12 @@ def test_a_request_that_names_no_booking_or_could_change_more_is_refused(verb, a
     "copy", [{"is_denied": True}, {"group": "season"}, {"from_ms": 9}, {"until_ms": None}]
 )
 def test_a_mark_that_was_copied_to_another_entry_does_not_count(copy):
-    piece = Ticket(until_ms=20, group="hotel", from_ms=10, booking=Booking("Hotel", 10, 20))
+    piece = Ticket(until_ms=20, group="hotel", from_ms=10, booking=BookedPeriod("Hotel", 10, 20))
     assert (piece.booked, piece._replace(**copy).booked) == (piece.booking, None)
 
 
 def test_the_mark_is_an_appended_term():
-    terms = Terms(10, booking=Booking("hotel", 10, None))
+    terms = Terms(10, booking=BookedPeriod("hotel", 10, None))
     assert terms.packed == (10, "", "", "", "", "", ("hotel", 10, None))
     assert checks.terms(terms.packed) == terms
     with pytest.raises(WireError):

@@ -13,7 +13,7 @@ from parkingd.cli.top.local_nodes import LocalNodes
 from parkingd.cli.top.model import (
     Counted,
     EventPage,
-    Listed,
+    LongestStays,
     Lost,
     Message,
     Model,
@@ -21,7 +21,7 @@ from parkingd.cli.top.model import (
     Replicated,
     after,
 )
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.formats.documents.document_values import rfc3339
 from parkingd.system.clock import wall_ms
 from parkingd.system.rundir import control_socket_path
@@ -72,9 +72,9 @@ class ScriptedDaemon(StandIn):
         return body | {"journal": self.journal}
 
     def begin(self) -> None:
-        self._watchers: list[tuple[bytes, Request]] = []
+        self._watchers: list[tuple[bytes, ControlRequest]] = []
 
-    def asked_for(self, link: bytes, request: Request) -> None:
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
         self.asked.append((request.verb, request.args))
         if request.verb == "journal":
             self._watchers.append((link, request))
@@ -89,7 +89,7 @@ class ScriptedDaemon(StandIn):
                 self._watchers.remove((link, asked))
                 self.send(link, self._reply(asked.id, "EventList", body))
 
-    def _answer(self, request: Request) -> Reply:
+    def _answer(self, request: ControlRequest) -> ReplyPage:
         bodies: dict[str, tuple[str, dict[str, Any]]] = {
             "status": ("Status", {"incarnation": self.incarnation, "cluster": "default"}),
             "members": ("MemberList", {"items": [{"name": "gary", "state": "alive"}]}),
@@ -105,8 +105,8 @@ class ScriptedDaemon(StandIn):
             return self._reply(request.id, "Error", body)
         return self._reply(request.id, *bodies[request.verb])
 
-    def _reply(self, id_: int, kind: str, body: dict[str, Any]) -> Reply:
-        return Reply(id_, True, kind, "gary", NOON_MS, body)
+    def _reply(self, id_: int, kind: str, body: dict[str, Any]) -> ReplyPage:
+        return ReplyPage(id_, True, kind, "gary", NOON_MS, body)
 
 
 class Listener:
@@ -234,7 +234,7 @@ def test_the_cars_of_the_day_are_counted_and_the_longest_stays_listed(path: Path
         daemon.stays = [["CAR1", NOON_MS, 1, "gary", 1, 2, False]]
         daemon.add_events(event(1) | {"time": rfc3339(wall_ms() - 60_000)})
         with listening(path) as listener:
-            until(listener.heard(Listed))
+            until(listener.heard(LongestStays))
             daemon.add_events(event(2) | {"time": rfc3339(wall_ms())})
             until(listener.heard(Counted, 2))
             model = listener.model

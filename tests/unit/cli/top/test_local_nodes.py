@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from parkingd.cli.top.local_nodes import LocalNodes
-from parkingd.formats.control.control_wire import Reply, Request
+from parkingd.formats.control.control_wire import ControlRequest, ReplyPage
 from parkingd.system.rundir import control_socket_path
 from tests.support.control_fake import NOON_MS
 from tests.support.stand_in import StandIn
@@ -18,8 +18,8 @@ class StatusDaemon(StandIn):
         self._status = status
         super().__init__(path)
 
-    def asked_for(self, link: bytes, request: Request) -> None:
-        self.send(link, Reply(request.id, True, "Status", "any", NOON_MS, self._status))
+    def asked_for(self, link: bytes, request: ControlRequest) -> None:
+        self.send(link, ReplyPage(request.id, True, "Status", "any", NOON_MS, self._status))
 
 
 @pytest.fixture

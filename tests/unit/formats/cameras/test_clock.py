@@ -5,7 +5,7 @@ from itertools import count
 import pytest
 
 from parkingd.formats.cameras.clock import parse_stamp
-from parkingd.formats.cameras.readings import Heartbeat
+from parkingd.formats.cameras.readings import CameraHeartbeat
 from tests.unit.formats.cameras.lane import Lane, camera, one_way
 from tests.unit.formats.cameras.samples import NOW_S, axis, dahua, hikvision
 
@@ -98,7 +98,7 @@ def test_a_buffer_is_recognised_after_a_restart_of_the_node(keys: str, first: in
 def test_a_heartbeat_teaches_the_offset() -> None:
     lane = Timed(-3 * HOUR_S, keys="")
     beat = {"system": {"timestamp": "2026-09-21T10:33:20Z"}, "ALPV": {}}
-    assert lane.read(beat) == Heartbeat()
+    assert lane.read(beat) == CameraHeartbeat()
     assert [lane.car(), lane.car(900)] == [LIVE, 900]
 
 

@@ -33,8 +33,9 @@ each_sample = pytest.mark.parametrize(
 
 
 def meaning(reading: Any) -> str:
-    is_car = isinstance(reading, Car)
-    return f"{reading.verb} {reading.args['plate']}" if is_car else type(reading).__name__
+    if isinstance(reading, Car):
+        return f"{reading.verb} {reading.args['plate']}"
+    return type(reading).__name__.removeprefix("Camera")
 
 
 def table_of(sample: Sample) -> str:

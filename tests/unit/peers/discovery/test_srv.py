@@ -16,7 +16,7 @@ import pytest
 from dns.resolver import BaseResolver
 
 from parkingd.peers.discovery import resolver, srv
-from parkingd.peers.discovery.resolver import Answer, DnsFailure, Target, look_up
+from parkingd.peers.discovery.resolver import DnsFailure, SrvAnswer, SrvTarget, look_up
 from parkingd.peers.discovery.srv import SrvSource, jittered
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
 from parkingd.protocol.values.limits import CANDIDATES_MAX
@@ -60,22 +60,22 @@ def long_timeouts(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(resolver, limit, 30.0)
 
 
-def ask(stub: DnsStub) -> Answer | DnsFailure:
+def ask(stub: DnsStub) -> SrvAnswer | DnsFailure:
     return look_up(SERVICE, Address(stub.host, stub.port))
 
 
-def resolved(stub: DnsStub) -> Answer:
+def resolved(stub: DnsStub) -> SrvAnswer:
     answer = ask(stub)
-    assert isinstance(answer, Answer), answer
+    assert isinstance(answer, SrvAnswer), answer
     return answer
 
 
-def found(target: Target) -> set[str]:
+def found(target: SrvTarget) -> set[str]:
     assert not isinstance(target.found, DnsFailure), target
     return set(target.found)
 
 
-def failure(target: Target) -> DnsFailure:
+def failure(target: SrvTarget) -> DnsFailure:
     assert isinstance(target.found, DnsFailure), target
     return target.found
 
@@ -343,7 +343,7 @@ def test_resolv_conf_is_reread_for_every_lookup_and_its_servers_are_tried_in_ord
             "nameserver 127.77.0.54\nnameserver 127.77.0.53\n"
         )
         after = look_up(SERVICE, None, file)
-        assert isinstance(after, Answer), after
+        assert isinstance(after, SrvAnswer), after
         assert found(after.targets[0]) == {"10.0.0.1"}
         assert {each.name for each in stub.asked} == {SERVICE, "a.test"}
 
@@ -370,12 +370,12 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
         stub.knows(full, "SRV", "0 0 7744 pod-0.test.")
         stub.knows("pod-0.test", "A", "10.0.0.1")
         answer = look_up(short, None, file)
-        assert isinstance(answer, Answer), answer
+        assert isinstance(answer, SrvAnswer), answer
         assert found(answer.targets[0]) == {"10.0.0.1"}
         assert stub.asked[0].name == full
         # A private zone with one label worked in 0.1.0 and must keep working.
         stub.knows("_gossip._tcp.lan", "SRV", "0 0 7744 pod-0.test.")
-        assert isinstance(look_up("_gossip._tcp.lan", None, file), Answer)
+        assert isinstance(look_up("_gossip._tcp.lan", None, file), SrvAnswer)
         # A server that times out is not queried again for every domain.
         stub.says(full, "SRV", code("SERVFAIL"))
         stub.asked.clear()
@@ -388,7 +388,7 @@ def test_a_short_name_is_looked_up_below_the_search_domains_as_in_a_pod(tmp_path
 @pytest.fixture
 def in_pod(
     stub: DnsStub, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> Callable[[str], Answer | DnsFailure]:
+) -> Callable[[str], SrvAnswer | DnsFailure]:
     """Looks a name up with the resolv.conf of a pod, whose name server is the stub."""
     file = tmp_path / "resolv.conf"
     file.write_text(
@@ -411,8 +411,8 @@ def test_a_domain_line_completes_a_name_too(in_pod, stub: DnsStub, tmp_path: Pat
     assert hosts(in_pod("_gossip._tcp.lanes")) == ["pod-0.test"]
 
 
-def hosts(answer: Answer | DnsFailure) -> list[str]:
-    assert isinstance(answer, Answer), answer
+def hosts(answer: SrvAnswer | DnsFailure) -> list[str]:
+    assert isinstance(answer, SrvAnswer), answer
     return [target.host for target in answer.targets]
 
 
@@ -492,11 +492,11 @@ def test_a_lookup_works_against_a_real_name_server(tmp_path: Path) -> None:
         try:
             for _ in range(50):
                 answer = look_up(SERVICE, server)
-                if isinstance(answer, Answer):
+                if isinstance(answer, SrvAnswer):
                     break
                 assert process.poll() is None, process.communicate()
                 time.sleep(0.1)
-            assert isinstance(answer, Answer), answer
+            assert isinstance(answer, SrvAnswer), answer
             assert len(answer.targets) == 20
             for target in answer.targets:
                 number = target.port - 7744
@@ -518,8 +518,8 @@ def quick(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(srv, "INTERVAL_S", 0.001)
 
 
-def said(*targets: tuple[str, int, tuple[str, ...] | DnsFailure]) -> Answer:
-    return Answer(tuple(Target(*target) for target in targets), len(targets), "10.0.0.53:53")
+def said(*targets: tuple[str, int, tuple[str, ...] | DnsFailure]) -> SrvAnswer:
+    return SrvAnswer(tuple(SrvTarget(*target) for target in targets), len(targets), "10.0.0.53:53")
 
 
 def pod(number: int, *hosts: str) -> tuple[str, int, tuple[str, ...]]:
@@ -533,12 +533,12 @@ def at(number: int) -> Address:
 class ScriptedLookup:
     """Returns the given results in order, and then repeats the last one."""
 
-    def __init__(self, *answers: Answer | DnsFailure) -> None:
+    def __init__(self, *answers: SrvAnswer | DnsFailure) -> None:
         self.answers = list(answers)
         self.asked = 0
         self.threads: set[int] = set()
 
-    def __call__(self) -> Answer | DnsFailure:
+    def __call__(self) -> SrvAnswer | DnsFailure:
         self.threads.add(threading.get_ident())
         self.asked += 1
         return self.answers[min(self.asked, len(self.answers)) - 1]
@@ -565,7 +565,7 @@ class Recorder:
                 self.failures[finding.question] = finding
 
 
-def source(oracle: Callable[[], Answer | DnsFailure], *, alone: bool = True) -> SrvSource:
+def source(oracle: Callable[[], SrvAnswer | DnsFailure], *, alone: bool = True) -> SrvSource:
     return SrvSource(SERVICE, oracle, lambda: alone)
 
 
@@ -695,7 +695,7 @@ def test_a_large_answer_of_long_names_leaves_the_loop_running(stub: DnsStub) -> 
 )
 @pytest.mark.usefixtures("quick")
 def test_an_unusable_response_is_reported_and_withdraws_nothing(
-    useless: Answer | DnsFailure,
+    useless: SrvAnswer | DnsFailure,
 ) -> None:
     oracle = ScriptedLookup(said(pod(1)), useless)
 
@@ -795,7 +795,7 @@ def test_an_address_is_kept_while_its_target_cannot_be_resolved() -> None:
 def test_candidates_are_bounded_when_a_name_server_keeps_returning_new_addresses() -> None:
     asked = 0
 
-    def inventing() -> Answer:
+    def inventing() -> SrvAnswer:
         nonlocal asked
         asked += 1
         hosts = (f"10.{asked % 250}.{at % 250}.{at // 250 + 1}" for at in range(CANDIDATES_MAX))
@@ -832,7 +832,7 @@ def test_the_addresses_proposed_per_target_are_bounded() -> None:
 
 def test_too_many_targets_are_reported() -> None:
     oracle = ScriptedLookup(
-        Answer((Target("pod-1.test", 7744, ("10.0.0.1",)),), 300, "10.0.0.53:53")
+        SrvAnswer((SrvTarget("pod-1.test", 7744, ("10.0.0.1",)),), 300, "10.0.0.53:53")
     )
 
     async def scenario() -> None:
@@ -908,7 +908,7 @@ def test_a_hanging_lookup_is_reported_is_not_repeated_and_does_not_delay_the_sto
     release = threading.Event()
     asked = 0
 
-    def hanging() -> Answer:
+    def hanging() -> SrvAnswer:
         nonlocal asked
         asked += 1
         release.wait(30)
@@ -941,7 +941,7 @@ def test_an_answer_after_the_stop_or_after_the_loop_has_closed_is_dropped() -> N
 
     asking_threads: list[threading.Thread] = []
 
-    def hanging() -> Answer:
+    def hanging() -> SrvAnswer:
         asking_threads.append(threading.current_thread())
         release.wait(30)
         return said(pod(1))

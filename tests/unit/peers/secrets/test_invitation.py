@@ -10,7 +10,12 @@ from typing import Any
 import pytest
 
 from parkingd.errors import ConfigError
-from parkingd.peers.secrets.invitation import MARK, Invitation, joining_command, read_invitation
+from parkingd.peers.secrets.invitation import (
+    MARK,
+    InvitationContent,
+    joining_command,
+    read_invitation,
+)
 from parkingd.peers.secrets.keys import (
     DATA_DIR_FILE,
     DEFAULT_FILE,
@@ -21,7 +26,7 @@ from parkingd.peers.secrets.keys import (
 )
 from parkingd.protocol.wire.messages import Address
 
-INVITATION = Invitation(
+INVITATION = InvitationContent(
     "airport", (Address("10.0.0.1", 7744), Address("fd00::1", 7744)), "geheim ü", 1_800_000_000
 )
 
@@ -65,7 +70,7 @@ def keep(cookie: str, home: Path, data: Path | None = None, **given: Any) -> str
     """The cookie that the node loads after it was invited."""
     places: dict[str, Any] = {"text": None, "file": None, "home": home, "data_dir": data} | given
     is_expired = places.pop("is_expired", False)
-    invitation = Invitation("airport", (), cookie, 0 if is_expired else 2**40)
+    invitation = InvitationContent("airport", (), cookie, 0 if is_expired else 2**40)
     previewed = preview_cookie(CookieSources(**places), invitation)
     found = find_cookie(CookieSources(**places), invitation)
     assert previewed is not None

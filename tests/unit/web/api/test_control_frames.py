@@ -11,7 +11,7 @@ from parkingd.control.deadlines import AGE_MS_MAX
 from parkingd.formats.control.control_http import PATH_PREFIX, take_frames
 from parkingd.formats.control.control_wire import (
     REQUEST_BYTES_MAX,
-    Request,
+    ControlRequest,
     decode_reply,
     encode_request,
 )
@@ -38,7 +38,7 @@ class Port:
             return Response(response.status, response.headers, response.read().decode("latin-1"))
 
     def ask(self, verb: str, args: dict, role: str = "operator", *times: int):
-        frame = encode_request(Request(7, verb, args, 5_000, *times))
+        frame = encode_request(ControlRequest(7, verb, args, 5_000, *times))
         return self.send(PATH_PREFIX + verb, frame, role)
 
 
@@ -82,7 +82,7 @@ def test_a_forged_author_and_the_arguments_of_cameras_are_refused(port: Port, ar
     assert port.server.node.seen == []
 
 
-LOT = msgpack.unpackb(encode_request(Request(1, "lot", {}, 1_000)))
+LOT = msgpack.unpackb(encode_request(ControlRequest(1, "lot", {}, 1_000)))
 
 
 @pytest.mark.parametrize(

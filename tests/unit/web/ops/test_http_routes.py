@@ -12,7 +12,7 @@ import pytest
 from parkingd.web.http import channel, pools, server
 from parkingd.web.http.messages import Request, Response
 from parkingd.web.http.pools import ConnectionPool
-from parkingd.web.http.server import HttpServer, Route
+from parkingd.web.http.server import HttpRoute, HttpServer
 from tests.support.ops_stage import ANY_PORT, Client, Reply, Running
 from tests.support.polling import until
 
@@ -34,13 +34,13 @@ class Port(Running):
         self.sockets = ExitStack()
         super().__init__(lambda ended: HttpServer(ANY_PORT, self._route, ended))
 
-    def _route(self, request: Request) -> Route | Response:
+    def _route(self, request: Request) -> HttpRoute | Response:
         if request.path == "/echo":
-            return Route(self.lanes, self._echo, BODY_BYTES_MAX)
+            return HttpRoute(self.lanes, self._echo, BODY_BYTES_MAX)
         if request.path in ("/poll", "/stream"):
-            return Route(self.followers, self._follow, may_wait=True)
+            return HttpRoute(self.followers, self._follow, may_wait=True)
         if request.path == "/list":
-            return Route(self.readers, self._list, may_wait=True, is_large=True)
+            return HttpRoute(self.readers, self._list, may_wait=True, is_large=True)
         return Response(401, b"no token")
 
     async def _list(self, _: Request) -> Response:

@@ -38,7 +38,7 @@ from parkingd.protocol.values.lines import Occurrence
 from parkingd.web.ops import service
 from parkingd.web.ops.health import LOOP_STALL_MS_MAX, degradations
 from parkingd.web.ops.metrics import CONTENT_TYPE, exposition, families
-from parkingd.web.ops.tally import Tally
+from parkingd.web.ops.tally import ActivityTally
 from tests.support.ops import LABELS
 from tests.support.ops_stage import OpsOnStage
 from tests.support.scripted import Box, Stage
@@ -345,7 +345,7 @@ def test_histogram_buckets_are_cumulative_and_inclusive() -> None:
 
 
 def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
-    tally = Tally()
+    tally = ActivityTally()
     for late_ms in (-3, 0, 30, 2_000):
         tally.count_tick(late_ms, ())
     assert dict(tally.lag.buckets())["0.001"] == 2
@@ -353,7 +353,7 @@ def test_timer_lag_is_recorded_and_an_early_timer_counts_as_zero() -> None:
 
 
 def test_internal_requests_of_the_daemon_are_not_counted() -> None:
-    tally = Tally()
+    tally = ActivityTally()
     failure = Failure("not_ready", "no lot yet")
     tally.count_effects(Effects(replies=(Reply(OwnRequest.OTHER, failure), Reply(1, failure))))
     assert tally.failures == {"not_ready": 1}
@@ -361,7 +361,7 @@ def test_internal_requests_of_the_daemon_are_not_counted() -> None:
 
 @given(st.integers(), st.sampled_from(["entered", "unmatched_exit", "denied"]))
 def test_the_gate_label_is_bounded_for_any_gate_number(gate: int, type_: str) -> None:
-    tally = Tally()
+    tally = ActivityTally()
     tally.count_lines([Occurrence(1, 0, type_, "A1", gate, reason="invalid_plate")])
     (label,) = [*tally.entries, *(each[0] for each in (*tally.exits, *tally.admissions))]
     assert label == (gate if 1 <= gate <= 1_000 else 0)
