@@ -19,7 +19,8 @@ from typing import BinaryIO, Final
 from parkingd.errors import LocalError, StorageError
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.facts import Fact, PastDone
-from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_HYBRID
+from parkingd.protocol.replica.agreed_head import META_AGREED
+from parkingd.protocol.replica.meta_rows import META_CONTEXT, META_HYBRID
 from parkingd.protocol.values.past import PastAnswer
 from parkingd.storage.backup.daily_backups import remove_staged, require_space
 from parkingd.storage.disk.data_dir import DATABASE_FILE, DataDir

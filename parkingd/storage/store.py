@@ -43,7 +43,7 @@ from parkingd.protocol.api.facts import (
     StorageRecovered,
     StorageSlow,
 )
-from parkingd.protocol.context.node_context import STALL_MS
+from parkingd.protocol.replica.durability import STALL_MS
 from parkingd.protocol.values.past import (
     FindPlates,
     PastAnswer,

@@ -46,7 +46,7 @@ from parkingd.protocol.api.effects import Consult, Effects, Publish, Send
 from parkingd.protocol.api.facts import ConsultFailed
 from parkingd.protocol.api.outcome import Failure, Outcome
 from parkingd.protocol.api.settings import NodeSettings
-from parkingd.protocol.replica.replica import head_after
+from parkingd.protocol.replica.agreed_head import head_after
 from parkingd.protocol.wire.codec import unpack_event_untrusted
 from tests.sim.engine.digest import Digest
 from tests.support.scripted import Box, Stage

@@ -86,9 +86,9 @@ class Lane:
         return self
 
     def commit(self) -> None:
-        if self.replica.has_changed:
-            batch = self.replica.take_batch()
-            self.replica.persisted(batch.token, batch.own_seq)
+        if self.shared.disk.needs_batch:
+            batch = self.shared.disk.take_batch()
+            self.shared.disk.on_committed(batch.token, batch.own_seq)
 
     def park(self, cars: int) -> None:
         """Let this many cars enter and leave, one after the other."""

@@ -1,6 +1,6 @@
 """Records who asked for a change that has no journal line of its own, such as `invite`.
 
-Most changes carry their author in the event (`Replica.acting`). The others write the register
+Most changes carry their author in the event (`Authorship.acting`). The others write the register
 `registers.ACTION`, whose value is the verb and, for a token or an account, its name.
 """
 

@@ -1,11 +1,12 @@
 """Repeats, after a restore, the removals that only the replaced database had.
 
 A backup lacks the removals of tokens and accounts, and the erasures of plates, that came after it.
-The restore copies their registers from the replaced database into a saved value, and the node
+The restore copies their registers from the replaced database into a saved cell, and the node
 writes them again as its own events. Each keeps its time, which is the cut-off of an erasure.
 """
 
 from collections.abc import Callable, Iterable, Mapping
+from typing import Final
 
 from parkingd.core.events.erased import erased_by
 from parkingd.core.events.kinds import Event, Setting
@@ -13,7 +14,9 @@ from parkingd.core.lot.access import TOMBSTONE, is_access_key
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_CARRIED, unpack_registers
+from parkingd.protocol.replica.meta_rows import unpack_registers
+
+META_CARRIED: Final = "carried_removals"
 
 
 def lacking_removals(events: Iterable[Event], lot: LotMetadata) -> dict[str, Event]:
@@ -37,7 +40,8 @@ class CarriedRemovals:
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
         self._may_mint = may_mint
-        self._events = unpack_registers(shared.replica.saved_values[META_CARRIED])
+        self._cell = shared.replica.cells.register(META_CARRIED)
+        self._events = unpack_registers(self._cell.value)
 
     def applied_to(self, access: Mapping[str, Event]) -> Mapping[str, Event]:
         """These registers of tokens and accounts, with the removals that are not yet recorded."""
@@ -50,7 +54,7 @@ class CarriedRemovals:
                 assert isinstance(event.body, Setting)
                 self._shared.replica.mint_at(event.body._replace(request=None), event.time)
             self._events = []
-            self._shared.replica.saved_values[META_CARRIED] = b""
+            self._cell.set(b"")
 
     def _lacking(self) -> dict[str, Event]:
         return lacking_removals(self._events, self._shared.replica.state.metadata)

@@ -15,25 +15,29 @@ member. Otherwise a new machine, or one with a still older backup, would replica
 and then vouch for it. For the same reason, a node of another lot copies the mark.
 """
 
-from collections.abc import Callable
+from typing import Final
 
 from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.access import ACCOUNT, LANE, TOKEN
 from parkingd.core.lot.metadata import founder_of
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.cluster.membership.peering import Peering
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
+from parkingd.protocol.replica.saved_cells import Urgency
 from parkingd.protocol.wire.messages import ContextWire, Hello, Sender
+
+META_UNCONFIRMED: Final = "unconfirmed"
 
 
 class CredentialConfirmation:
     """Sets and clears the mark "unconfirmed". The mark says that this node's data comes from a
     backup, and may still have tokens or accounts that were removed later."""
 
-    def __init__(self, shared: NodeContext, send_hellos: Callable[[Now], None]) -> None:
+    def __init__(self, shared: NodeContext, peering: Peering) -> None:
         self._shared = shared
-        self._send_hellos = send_hellos
+        self._peering = peering
+        self._cell = shared.replica.cells.register(META_UNCONFIRMED, Urgency.STARTS_BATCH)
         self._unmarked: dict[str, ContextWire] = {}
         """By name: the context in the last hello of each unmarked member."""
         self._set(self.mark if self._guarded() else b"")
@@ -42,7 +46,7 @@ class CredentialConfirmation:
     def mark(self) -> bytes:
         """The id of the lot in which tokens or accounts may have been removed without this node's
         knowledge; empty if this node's tokens and accounts are confirmed."""
-        return self._shared.replica.saved_values[META_UNCONFIRMED]
+        return self._cell.value
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Note whether the sender has the mark "unconfirmed", and copy that mark to this node if
@@ -52,7 +56,7 @@ class CredentialConfirmation:
             self._unmarked[sender.name] = hello.context
         elif not self.mark and not (self._upto(founder_of(hello.unconfirmed)) and self._guarded()):
             self._set(hello.unconfirmed)
-            self._send_hellos(now)
+            self._peering.send_hello_to_members(now)
 
     def tick(self, now: Now) -> None:
         """Confirm this node's tokens and accounts, if it has all events of a member whose own
@@ -64,7 +68,7 @@ class CredentialConfirmation:
         """Trust this node's tokens and accounts from now on, and announce that in a hello.
         Unconfirmed members can then confirm theirs too."""
         self._set(b"")
-        self._send_hellos(now)
+        self._peering.send_hello_to_members(now)
 
     def _vouches(self, context: ContextWire) -> bool:
         held = {origin: upto for origin, upto, _ in context}
@@ -89,6 +93,7 @@ class CredentialConfirmation:
         return self._shared.replica.state.context.upto(origin)
 
     def _set(self, mark: bytes) -> None:
-        self._shared.replica.saved_values[META_UNCONFIRMED] = mark
+        self._cell.set(mark)
+        self._peering.announce_unconfirmed(mark or None)
         kind = WarningKind.ACCESS_UNCONFIRMED
         self._shared.replace_warnings((kind,), (kind.of(),) if mark else ())

@@ -36,7 +36,7 @@ class AccessControl:
         self._snapshots = snapshots
         self._is_ready = is_ready
         self._was_ready = False
-        self.confirmation = CredentialConfirmation(shared, peering.send_hello_to_members)
+        self.confirmation = CredentialConfirmation(shared, peering)
         self.changes = AccessChanges(shared, self.confirmation)
         self.revocations = Revocations(shared, replication)
         self.actions = ActionAudit(shared, may_mint)

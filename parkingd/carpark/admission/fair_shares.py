@@ -22,15 +22,17 @@ from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
+from parkingd.protocol.cluster.membership.address_book import META_ADDRESS_BOOK
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, GONE, Member
-from parkingd.protocol.replica.saved_values import (
-    META_ADDRESS_BOOK,
-    META_AWAITS_SHARE,
-    META_KEPT_SPACES,
-)
+from parkingd.protocol.replica.saved_cells import Urgency
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import Shares
+
+META_KEPT_SPACES: Final = "kept_spaces"
+"""The spaces that are reserved for unreachable members."""
+META_AWAITS_SHARE: Final = "awaits_share"
+"""Not empty while a new node has met only members without a share."""
 
 EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
@@ -56,7 +58,12 @@ class FairShares:
         self._exchange = exchange
         self._sizes = ShareSizes(shared, unconfirmed)
         self._own_goodbye = own_goodbye
-        self._reserved = _unpack(shared.replica.saved_values[META_KEPT_SPACES])
+        cells = shared.replica.cells
+        self._awaits_share = cells.register(META_AWAITS_SHARE, Urgency.STARTS_BATCH)
+        if self._awaits_share.value:
+            own_goodbye.is_in_force = True
+        self._saved_reserved = cells.register(META_KEPT_SPACES, Urgency.STARTS_BATCH)
+        self._reserved = _unpack(self._saved_reserved.value)
         self._is_new = not shared.has_lot
         """This process started without a lot, and has completed no exchange yet."""
         self._shares: dict[str, int] = {}
@@ -133,7 +140,7 @@ class FairShares:
         if self.is_on:
             self._reserve(member.name, self._shares.get(member.name, self._share_of(member)))
             self._waiting_ms[member.name] = now.mono_ms
-            self._missed[member.name] = self._shared.replica_id, self._shared.replica.durable_seq
+            self._missed[member.name] = self._shared.replica_id, self._shared.disk.durable_seq
 
     def sample_free(self, now: Now) -> None:
         """Record the free spaces before an input changes them. A timer would be too late: cars can
@@ -275,7 +282,7 @@ class FairShares:
 
     def _end_wait(self) -> None:
         self._own_goodbye.is_in_force = False
-        self._shared.replica.saved_values[META_AWAITS_SHARE] = b""
+        self._awaits_share.set(b"")
 
     # --- reports -------------------------------------------------------------------------
 
@@ -286,10 +293,10 @@ class FairShares:
         know of that return after a crash, so its address book must be on disk first. Until then the
         returning node repeats its pull.
         """
-        replica = self._shared.replica
+        shared = self._shared
         if theirs is None or theirs.has_share or not self.is_on:
             return True
-        return replica.failing or replica.is_value_durable(META_ADDRESS_BOOK)
+        return shared.disk.is_failing or shared.replica.cells[META_ADDRESS_BOOK].is_durable
 
     def report_for(self, name: str) -> Shares | None:
         """This node's division of the free spaces, for an exchange with this member."""
@@ -310,7 +317,7 @@ class FairShares:
         if shares is not None and not shares.has_share:
             if was_new:  # That member has no share to divide.
                 self._own_goodbye.is_in_force = True
-                self._shared.replica.saved_values[META_AWAITS_SHARE] = b"1"
+                self._awaits_share.set(b"1")
             self._pass_on(name)
             return
         theirs = {} if shares is None else dict(shares.spaces)
@@ -377,7 +384,7 @@ class FairShares:
             self._save()
 
     def _save(self) -> None:
-        self._shared.replica.saved_values[META_KEPT_SPACES] = json.dumps(self._reserved).encode()
+        self._saved_reserved.set(json.dumps(self._reserved).encode())
 
 
 def _is_heard_by(member: Member, other: Member) -> bool:

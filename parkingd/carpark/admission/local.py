@@ -148,7 +148,7 @@ class LocalAdmission:
         for member in self._other_owners():
             self._accept_ack(member)
             ack = self._awaited(car, member)
-            if ack is not None and ack.seq > self._shared.replica.durable_seq:
+            if ack is not None and ack.seq > self._shared.disk.durable_seq:
                 # The member cannot acknowledge an admission that is not yet on the local disk.
                 ack = ack._replace(due_ms=max(ack.due_ms, now.mono_ms + RESPONSE_MS_MIN))
                 car.awaited[member.name] = ack
@@ -192,7 +192,7 @@ class LocalAdmission:
         if not self._is_blocked or now.mono_ms - self._queried_ms < QUERY_DELAY_MS:
             return
         replica = self._shared.replica
-        if replica.durable_seq < replica.own_seq:
+        if self._shared.disk.durable_seq < replica.own_seq:
             return  # An admission is not replicated before it is on the local disk.
         self._queried_ms = now.mono_ms
         for member in self._other_owners():

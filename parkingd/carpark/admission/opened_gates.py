@@ -69,7 +69,7 @@ class OpenedGates:
         for gate in gates:
             denied_ms = self._pulsed_wait_ms(gate, now)
             line = self._wait_at_hold(gate, now)
-            if not (denied_ms or line) or shared.replica.failing or not self._may_mint(now):
+            if not (denied_ms or line) or shared.disk.is_failing or not self._may_mint(now):
                 continue
             if line is None:
                 end_wait(shared, gate, denied_ms, None, now)

@@ -86,7 +86,7 @@ class RepeatedEnters:
                 return placed
             if placed.step is PassageStep.WITHDRAW:
                 self._waiting_cars.withdraw_leg(placed, now)
-                return shared.replica.drafts is None and self.identify(car, now)
+                return not shared.replica.draft.is_open and self.identify(car, now)
             is_old = placed.leg is not None and now_ms - physical_ms(placed.leg.time) >= PASSAGE_MS
             if placed.warning == WARNING_PASSAGE_ENDED and is_old:  # The car is here again.
                 placed = Placed(placed.message, PassageStep.RECORD, placed.next_id)
@@ -170,7 +170,7 @@ class RepeatedEnters:
     def admitted(self, car: PendingEnter, now: Now) -> tuple[str, ...]:
         """Note a new car. Returns the warnings about similar plates."""
         rereads = self._rereads
-        is_final = self._shared.replies.acts is None
+        is_final = not self._shared.replica.draft.is_open
         similar_plates: tuple[str, ...] = ()
         if not (is_final and rereads.note_if_distinct(car.key, car.command.gate, now)):
             similar_plates = rereads.recent_similar_plates(car.key, car.command.gate, now)

@@ -13,7 +13,6 @@ from parkingd.carpark.api.denials import Denial, kept_for_groups
 from parkingd.core.lot.groups import KeptSpaces
 from parkingd.core.lot.registers import OPEN
 from parkingd.core.time.ids import Now
-from parkingd.protocol.consensus.rounds import drafted_entries
 from parkingd.protocol.context.node_context import NodeContext
 
 
@@ -32,14 +31,14 @@ class StrongAdmission:
         now_ms = self._shared.clock.cluster_time_ms(now)
         if self._shared.gate_mode(car.command.gate, now) == OPEN:
             return ModeResult.ADMIT
-        if is_last_place_drafted(replica.state, car, replica.drafts or (), now_ms):
+        if is_last_place_drafted(replica.state, car, replica.draft.events, now_ms):
             return ModeResult.WAIT
         groups = replica.state.group_spaces(now_ms)
         room = groups.room(car.group) + freed_spaces(replica.state, car.key)
         if room <= 0:
             self._kept_from = groups.kept_from(car.group)
             return Denial.FULL
-        return ModeResult.WAIT if drafted_entries(replica.drafts) >= room else ModeResult.ADMIT
+        return ModeResult.WAIT if replica.draft.entry_count >= room else ModeResult.ADMIT
 
     def hint(self, denial: Denial) -> str:
         """Name the groups for which the free spaces are reserved."""

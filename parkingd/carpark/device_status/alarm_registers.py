@@ -59,7 +59,7 @@ class AlarmRegisters:
     def record(self, now: Now) -> None:
         """Record the pending writes as replicated events, if this node can."""
         shared = self._shared
-        if not self._unrecorded or shared.replica.failing or not self._may_mint(now):
+        if not self._unrecorded or shared.disk.is_failing or not self._may_mint(now):
             return
         for key, text in list(self._unrecorded.items()):
             if text == self._recorded.get(key, ""):

@@ -239,7 +239,7 @@ class LaneCheck:
         lane = self._devices.gates.get(gate)
         if lane is not None and lane.direction == OUT:
             peers = self._shared.peers_in_lot()
-            return self._shared.replica.failing and all(it.is_disk_failing for it in peers)
+            return self._shared.disk.is_failing and all(it.is_disk_failing for it in peers)
         return isinstance(gates, tuple) and gate in gates
 
     def _camera_obstacle(

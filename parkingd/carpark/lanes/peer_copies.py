@@ -33,7 +33,7 @@ class PeerCopies:
         """Send this event to the peers, and return its dot; None if there is nothing to wait for.
         A member or etcd has every event that this node has not stored as its own."""
         dot, replica = effect_dot(effect), self._shared.replica
-        is_own = effect.origin == replica.id and effect.seq <= replica.durable_seq
+        is_own = effect.origin == replica.id and effect.seq <= self._shared.disk.durable_seq
         if not (is_own and self.is_awaited(dot)):
             return None
         for peer in self._peers():

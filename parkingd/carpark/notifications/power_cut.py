@@ -18,8 +18,11 @@ from parkingd.carpark.notifications.timing import LASTED_MS, RESTART_MS
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.time.ids import Now
 from parkingd.core.time.zones import DAY_MS
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import META_RUNNING
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_POWER_CUTS, META_RUNNING
+from parkingd.protocol.replica.saved_cells import Urgency
+
+META_POWER_CUTS: Final = "power_cuts"
 
 ROUTINE_DAYS: Final = 3
 NEXT_DAY_MS: Final = range(DAY_MS // 2, 5 * DAY_MS)
@@ -35,10 +38,11 @@ class PowerCut:
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
         self._started_ms = now.mono_ms
-        saved = shared.replica.saved_values
+        self._daily_starts = shared.replica.cells.register(META_POWER_CUTS, Urgency.STARTS_BATCH)
+        self._running = shared.replica.cells[META_RUNNING]
         self._boot = f"boot {shared.settings.boot}".encode()
-        self._has_rebooted = saved[META_RUNNING] != self._boot
-        was_interrupted = bool(saved[META_RUNNING])
+        self._has_rebooted = self._running.value != self._boot
+        was_interrupted = bool(self._running.value)
         recipients = shared.replica.state.metadata.devices.recipients
         self.recipients = {it for it in recipients if it.warnings and was_interrupted}
         """The recipients that may have to be told of a power cut."""
@@ -47,7 +51,7 @@ class PowerCut:
     def mark_running(self) -> None:
         """Save that this process runs. `GracefulShutdown` removes the value."""
         if self._shared.outbox.end is None:
-            self._shared.replica.saved_values[META_RUNNING] = self._boot
+            self._running.set(self._boot)
 
     def follow(self, channels: Collection[Channel], now: Now) -> bool:
         """Drop the recipients that need no message. Returns whether one is still to be sent."""
@@ -75,13 +79,12 @@ class PowerCut:
         """Whether this is the daily start of a car park that is switched off at night. The first
         call counts the start, so make it only when the clock has had time to be set."""
         if self._is_routine is None:
-            saved = self._shared.replica.saved_values
-            packed = saved[META_POWER_CUTS]
+            packed = self._daily_starts.value
             last_ms, days = _SAVED.unpack(packed) if len(packed) == _SAVED.size else (0, 0)
             time_ms = self._shared.clock.cluster_time_ms(now)
             is_same_day = 0 <= time_ms - last_ms < NEXT_DAY_MS.start
             if not is_same_day:
                 days = min(days + 1, ROUTINE_DAYS) if time_ms - last_ms in NEXT_DAY_MS else 1
-                saved[META_POWER_CUTS] = _SAVED.pack(time_ms, days)
+                self._daily_starts.set(_SAVED.pack(time_ms, days))
             self._is_routine = days >= ROUTINE_DAYS and not is_same_day
         return self._is_routine

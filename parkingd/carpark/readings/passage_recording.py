@@ -101,7 +101,7 @@ class PassageRecording:
             return placed
         if placed.step is PassageStep.WITHDRAW:
             self._waiting_cars.withdraw_leg(placed, now)
-            return self._perform(command, now) if self._shared.replica.drafts is None else None
+            return None if self._shared.replica.draft.is_open else self._perform(command, now)
         if placed.step is PassageStep.RECORD:
             outcome = self._record(command, placed, now)
         elif placed.step is PassageStep.CORRECT:

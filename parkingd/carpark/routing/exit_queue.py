@@ -24,17 +24,16 @@ from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.outcome import Failure
+from parkingd.protocol.cluster.membership.address_book import META_ADDRESS_BOOK
 from parkingd.protocol.consensus.requests import FixedDeadline, Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import (
-    META_ADDRESS_BOOK,
-    META_EXIT_QUEUE,
-    framed,
-    unframed,
-)
+from parkingd.protocol.replica.meta_rows import framed, unframed
+from parkingd.protocol.replica.saved_cells import Urgency
 from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
+
+META_EXIT_QUEUE: Final = "late_exits"
 
 MATCHED_LATER: Final = "later"
 """Whether the exit matches a stay is not known until it is recorded."""
@@ -100,7 +99,8 @@ class ExitQueue:
         self._recording = recording
         self._queued: dict[bytes, bytes] = {}
         """Request id -> the `QueuedExit`. It is kept packed, because each change saves them all."""
-        for packed in unframed(shared.replica.saved_values[META_EXIT_QUEUE]):
+        self._cell = shared.replica.cells.register(META_EXIT_QUEUE, Urgency.DELAYS_REPLIES)
+        for packed in unframed(self._cell.value):
             self._queued[QueuedExit.unpack(packed).request or b""] = packed
         self._submitted: set[bytes] = set()
         boot = shared.settings.boot or str(shared.incarnation)
@@ -169,7 +169,7 @@ class ExitQueue:
         if self._recordable_ms is None:
             self._recordable_ms = now.mono_ms
         is_unconfirmed = (
-            shared.replica.saved_values[META_ADDRESS_BOOK] and not shared.clock.was_agreed
+            shared.replica.cells[META_ADDRESS_BOOK].value and not shared.clock.was_agreed
         )
         if is_unconfirmed and now.mono_ms - self._recordable_ms < CLOCK_WAIT_MS:
             return
@@ -207,4 +207,4 @@ class ExitQueue:
         return min(queued.left_ms, now_ms)
 
     def _save(self) -> None:
-        self._shared.replica.saved_values[META_EXIT_QUEUE] = framed(self._queued.values())
+        self._cell.set(framed(self._queued.values()))

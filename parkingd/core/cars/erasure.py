@@ -31,7 +31,7 @@ def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
 
 def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) -> None:
     """Replace the plates of these erased keys in all stays and tombstones up to the given times."""
-    table.erasure_stamp = object()
+    table.renew_erasure_stamp()
     for key, time in until.items():
         table.erased[key] = max(time, table.erased.get(key, 0))
         if table.erased[key]:

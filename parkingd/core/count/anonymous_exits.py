@@ -99,9 +99,7 @@ class AnonymousExits:
 
     def take_changed(self) -> list[Visit]:
         """The visits that may have been ended or revived since the last call."""
-        changed = self.before_count.changed + self.after_count.changed
-        self.before_count.changed, self.after_count.changed = [], []
-        return changed
+        return self.before_count.take_changed() + self.after_count.take_changed()
 
     def can_update(self, rules: Rules, changed: Sequence[Evidence]) -> bool:
         """Whether `update` is valid under these rules, and faster than a new computation."""
@@ -155,7 +153,7 @@ class AnonymousExits:
         if abs(wanted - len(taken)) > CHANGES_MAX:
             self._plateless_exits = free[first : first + wanted]
             self.after_count = VisitStack(stack.visits, free[first + wanted :])
-            self.after_count.changed += stack.visits
+            self.after_count.mark_all_changed()
             return
         while len(taken) > wanted:
             stack.add_exit(taken.pop())

@@ -24,8 +24,8 @@ class VisitStack:
         self.visits, self.exits = visits, exits
         self.remaining: list[Visit] = []
         """The visits that no exit has ended."""
-        self.changed: list[Visit] = []
-        """The visits that were ended or revived since the owner last cleared this list."""
+        self._changed: list[Visit] = []
+        """The visits that were ended or revived since the last `take_changed`."""
         remaining = self.remaining
         pushed = 0
         count = len(visits)
@@ -36,6 +36,15 @@ class VisitStack:
             if remaining:
                 remaining.pop()
         remaining += visits[pushed:]
+
+    def mark_all_changed(self) -> None:
+        """Make the next `take_changed` report every visit."""
+        self._changed += self.visits
+
+    def take_changed(self) -> list[Visit]:
+        """Hand over the visits that were ended or revived since the last call."""
+        changed, self._changed = self._changed, []
+        return changed
 
     @property
     def surplus_exits(self) -> int:
@@ -88,7 +97,7 @@ class VisitStack:
 
     def _end_before(self, index: int) -> None:
         if index:
-            self.changed.append(self.remaining.pop(index - 1))
+            self._changed.append(self.remaining.pop(index - 1))
 
     def _revive_one(self, index: int) -> None:
         """Revive the latest visit up to this index for which no exit is left, if there is one."""
@@ -100,7 +109,7 @@ class VisitStack:
             exits_left = len(self.exits) - bisect(self.exits, visit.start) - later_ended
             if not exits_left:
                 self.remaining.insert(place, visit)
-                self.changed.append(visit)
+                self._changed.append(visit)
                 return
             assert exits_left > 0
             index -= exits_left  # Each of these exits ends one of the next older visits.

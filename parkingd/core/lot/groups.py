@@ -163,16 +163,19 @@ class GroupSpaces:
         """The number of cars inside by group key, also for groups without reserved spaces; read
         only."""
         self.free = 0
-        """The free spaces of the whole lot. `LotState.group_spaces` sets this number."""
+        """The free spaces of the whole lot."""
         self.plateless = 0
-        """The cars that only a count by hand has found. `LotState.group_spaces` sets this
-        number."""
+        """The cars that only a count by hand has found."""
         self.reserved = sum(spaces for _, spaces in groups.values())
         self._left: dict[str, int] = {}
         """The free spaces of the groups that have any."""
         self._left_total = 0
         for key in groups:
             self.add_cars(key, 0)
+
+    def set_totals(self, free: int, plateless: int) -> None:
+        """Take the present values of `free` and `plateless` from the whole lot."""
+        self.free, self.plateless = free, plateless
 
     def add_cars(self, key: str, count: int) -> None:
         """Change the number of cars inside of the group with this `group_key`."""

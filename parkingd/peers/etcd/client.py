@@ -29,7 +29,7 @@ from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.peers.etcd.gateway import Gateway
 from parkingd.protocol.api.effects import Consult
 from parkingd.protocol.api.facts import Consulted, ConsultFailed, LogRun
-from parkingd.protocol.replica.saved_values import framed, unframed
+from parkingd.protocol.replica.meta_rows import framed, unframed
 from parkingd.system.host_names import UNRESOLVED
 
 TIMEOUT_S: Final = 0.5

@@ -10,26 +10,28 @@ itself forgets: it has no record of a step, and a time service that stops remove
 
 import json
 from contextlib import suppress
+from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.clock.offsets import STEP_MS_MIN
-from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.replica.saved_values import META_CLOCK_EVIDENCE
+from parkingd.protocol.replica.saved_cells import SavedCells, Urgency
+
+META_CLOCK_EVIDENCE: Final = "clock_evidence"
 
 
 class ClockEvidence:
     """What one node knows about the origin of its wall clock's time."""
 
-    def __init__(self, replica: Replica, settings: NodeSettings) -> None:
-        self._replica = replica
+    def __init__(self, cells: SavedCells, settings: NodeSettings) -> None:
+        self._cell = cells.register(META_CLOCK_EVIDENCE, Urgency.STARTS_BATCH)
         self._boot = settings.boot
         self.is_set = settings.is_clock_set
         """Whether the clock has been set; None if that is unknown."""
         self._first_offset_ms: int | None = None
         """The wall time minus the monotonic time, when a node first read them in this boot."""
         with suppress(ValueError, TypeError):
-            boot, is_set, offset_ms = json.loads(replica.saved_values[META_CLOCK_EVIDENCE])
+            boot, is_set, offset_ms = json.loads(self._cell.value)
             if boot == self._boot and not self.is_set:
                 self._first_offset_ms, self.is_set = int(offset_ms), is_set
 
@@ -49,4 +51,4 @@ class ClockEvidence:
     def _save(self, now: Now) -> None:
         if self._boot:
             saved = self._boot, self.is_set, now.wall_ms - now.mono_ms
-            self._replica.saved_values[META_CLOCK_EVIDENCE] = json.dumps(saved).encode()
+            self._cell.set(json.dumps(saved).encode())

@@ -14,8 +14,10 @@ from typing import Final
 
 from parkingd.core.lot.metadata import founded_ms
 from parkingd.protocol.api.settings import DAY_MS
+from parkingd.protocol.replica.durability import DiskState
 from parkingd.protocol.replica.replica import Replica
-from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
+
+META_TIME_LOWER_BOUND: Final = "trusted_time"
 
 LEAP_MS_MAX: Final = 7 * DAY_MS
 """The longest unconfirmed leap. If halved, a machine that was off for a long weekend keeps old
@@ -37,14 +39,16 @@ _SAVED: Final = struct.Struct(">QQQ")
 class TimeLowerBound:
     """The trusted time of one node. A change is saved with the next batch."""
 
-    def __init__(self, replica: Replica, recorded_ms: int) -> None:
+    def __init__(self, replica: Replica, disk: DiskState, recorded_ms: int) -> None:
         """Load the saved bound. ``recorded_ms`` is the latest event time on disk, or 0."""
         self._replica = replica
+        self._disk = disk
+        self._cell = replica.cells.register(META_TIME_LOWER_BOUND)
         self._trusted_ms, self._doubted_ms = 0, 0
         self._probation_ms = 0 if recorded_ms else DOUBT_MS
         """The remaining time of the probation."""
-        if len(replica.saved_values[META_TIME_LOWER_BOUND]) == _SAVED.size:
-            saved = _SAVED.unpack(replica.saved_values[META_TIME_LOWER_BOUND])
+        if len(self._cell.value) == _SAVED.size:
+            saved = _SAVED.unpack(self._cell.value)
             self._trusted_ms, self._doubted_ms, self._probation_ms = saved
         self._checked_ms: int | None = None
         self._trusted_ms = self._trusted_ms or recorded_ms
@@ -66,7 +70,7 @@ class TimeLowerBound:
         self._checked_ms = mono_ms
         is_near = cluster_time_ms <= max(self._trusted_ms, confirmed_ms) + LEAP_MS_MAX
         if not is_near:  # The time in doubt is summed over restarts.
-            self._replica.save_within_a_minute()
+            self._disk.save_within_a_minute()
         if is_near or not self._trusted_ms or self._doubted_ms >= DOUBT_MS:
             self._trusted_ms, self._doubted_ms = cluster_time_ms, 0
         self._save()
@@ -84,4 +88,4 @@ class TimeLowerBound:
 
     def _save(self) -> None:
         saved = self._trusted_ms, self._doubted_ms, self._probation_ms
-        self._replica.saved_values[META_TIME_LOWER_BOUND] = _SAVED.pack(*saved)
+        self._cell.set(_SAVED.pack(*saved))

@@ -15,6 +15,7 @@ from typing import Final
 
 from parkingd.core.lot.agreed_log import AGREED
 from parkingd.protocol.api.event_types import DENIED
+from parkingd.protocol.replica.durability import DiskState
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.values.lines import Occurrence
 
@@ -25,8 +26,9 @@ REMEMBERED_MAX: Final = 4_096
 class OwnLines:
     """What one node must remember to recognise its own lines when they become durable."""
 
-    def __init__(self, replica: Replica) -> None:
+    def __init__(self, replica: Replica, disk: DiskState) -> None:
         self._replica = replica
+        self._disk = disk
         self._copied: dict[bytes, None] = {}
         """The requests that another node has recorded too, the oldest first."""
         self._denied: dict[bytes, None] = {}
@@ -35,7 +37,7 @@ class OwnLines:
 
     def note_copy(self, request: bytes) -> None:
         """Note that another node's event repeats a request that was already recorded here."""
-        if self._replica.durable_seq < self._replica.own_seq:
+        if self._disk.durable_seq < self._replica.own_seq:
             _remember(self._copied, request)
 
     def note_proposed(self, first: int, last: int) -> None:

@@ -38,12 +38,13 @@ from parkingd.core.time.ids import DOT_ORIGIN, DOT_SEQ, Dot, Now, make_later_rep
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE
-from parkingd.protocol.replica.saved_values import (
-    META_ABANDONED_ID,
-    META_CLEAN_STOP,
-    pack_dot,
-    pack_id,
-)
+from parkingd.protocol.replica.meta_rows import pack_dot, pack_id
+from parkingd.protocol.replica.saved_cells import Urgency
+
+META_ABANDONED_ID: Final = "abandoned_id"
+"""The last replica id that this node has given up."""
+META_CLEAN_STOP: Final = "clean_stop"
+"""The last dot of a process that has left with a confirmed id. `GracefulShutdown` saves it."""
 
 HELD_ELSEWHERE = "members hold events of this replica that are missing from its disk"
 UNCONFIRMED = "not every member confirmed that it holds no later event of this replica"
@@ -69,6 +70,8 @@ class ReplicaIdCheck:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
+        self._abandoned = shared.replica.cells.register(META_ABANDONED_ID)
+        clean_stop = shared.replica.cells.register(META_CLEAN_STOP, Urgency.STARTS_BATCH)
         self._given_up: str | None = None
         """Why the id was abandoned. It is replaced as soon as all its events are on disk."""
         self._superseded_ms: int | None = None
@@ -86,17 +89,17 @@ class ReplicaIdCheck:
             is_foreign = bool(self._unconfirmed)
         else:
             is_foreign = own_join.name != shared.settings.name
-        is_abandoned = shared.replica.saved_values[META_ABANDONED_ID] == pack_id(shared.replica_id)
+        is_abandoned = self._abandoned.value == pack_id(shared.replica_id)
         if is_foreign or is_abandoned:
             self._unconfirmed.add(_NOBODY)
-        shared.replica.is_id_old = bool(self._unconfirmed)
+        shared.replica.on_id_checked(is_confirmed=not self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq)
         """A reachable node that the disk does not name may know later events of this id."""
         self._known_ids = frozenset(shared.replica.state.context.vector)
         self._stable_seq = shared.replica.own_seq
         """The seq of this id that a member must hold at least, in order to confirm the id."""
         head = shared.replica_id, shared.replica.own_seq
-        if shared.replica.saved_values[META_CLEAN_STOP] == pack_dot(head):
+        if clean_stop.value == pack_dot(head):
             self._stable_seq = shared.replica.log.floors().get(shared.replica_id, self._stable_seq)
         self._defer_until_ms: int | None = None
         self.has_deferred = False
@@ -110,7 +113,7 @@ class ReplicaIdCheck:
         None."""
         is_needed = self.has_deferred and self._unconfirmed and not self._shared.may_defer_id
         is_due = is_needed or self._given_up is not None
-        return now_ms if is_due and self._shared.replica.is_all_durable else None
+        return now_ms if is_due and self._shared.disk.is_all_durable else None
 
     @property
     def is_sure(self) -> bool:
@@ -148,7 +151,7 @@ class ReplicaIdCheck:
         if self.awaits(member) and not confirms:
             self.give_up(UNCONFIRMED)
         self._unconfirmed.discard(member)
-        replica.is_id_old = bool(self._unconfirmed)
+        replica.on_id_checked(is_confirmed=not self._unconfirmed)
         self._shared.may_defer_id &= replica.is_id_old
 
     def on_discovery_done(self) -> None:
@@ -159,8 +162,9 @@ class ReplicaIdCheck:
         """Record nothing more under this id, also if the process ends before it has a new one."""
         replica = self._shared.replica
         self._given_up = self._given_up or reason
-        replica.is_id_given_up, self._shared.may_defer_id = True, False
-        replica.saved_values[META_ABANDONED_ID] = pack_id(replica.id)
+        replica.give_up_id()
+        self._shared.end_id_deferral()
+        self._abandoned.set(pack_id(replica.id))
 
     def tick(self, now: Now, *, has_waited: bool) -> bool:
         """Take a new id if one is due. Returns True if the id has changed.
@@ -180,12 +184,14 @@ class ReplicaIdCheck:
             self.has_deferred |= has_waited and shared.may_defer_id
         if self._unconfirmed and has_waited and not shared.may_defer_id:
             self.give_up(UNCONFIRMED)
-        if self._given_up is None or not shared.replica.is_all_durable or shared.lot is None:
+        if self._given_up is None or not shared.disk.is_all_durable or shared.lot is None:
             return False
         if shared.outbox.outgoing:
             return False
         before, head = shared.replica_id, shared.replica.own_seq
-        shared.replica.renew(make_later_replica_id(before, shared.event_time_ms(now), shared.rng))
+        shared.disk.change_replica_id(
+            make_later_replica_id(before, shared.event_time_ms(now), shared.rng)
+        )
         shared.clock_offsets.renewed(before, head)
         shared.outbox.notice(
             Level.WARNING if self._given_up in (HELD_ELSEWHERE, RUNS_TWICE) else Level.INFO,

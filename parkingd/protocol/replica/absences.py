@@ -10,21 +10,33 @@ Nearly all tombstones belong to later, complete visits, and are not pinned.
 """
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable
+from contextlib import suppress
+from typing import Final
 
 from parkingd.core.events.records import Tombstone, is_of_removal
 from parkingd.core.plates.normalization import is_unreadable
-from parkingd.protocol.replica.saved_values import META_ABSENCES
+from parkingd.protocol.replica.saved_cells import SavedCells
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.values.removals import note_of
 
+META_ABSENCES: Final = "absences"
 
-def absences(saved_values: Mapping[str, bytes]) -> dict[str, int]:
-    """Name -> the wall time at which this node first missed the member; empty if unreadable."""
-    try:
-        return {str(name): int(ms) for name, ms in json.loads(saved_values[META_ABSENCES] or "[]")}
-    except ValueError, TypeError:
-        return {}
+
+class Absences:
+    """The members that are away, kept on disk. `TombstoneCollector` updates them."""
+
+    def __init__(self, cells: SavedCells) -> None:
+        self._cell = cells.register(META_ABSENCES)
+        self.since_ms: dict[str, int] = {}
+        """Name -> the wall time at which this node first missed the member; read only."""
+        with suppress(ValueError, TypeError):  # An unreadable value holds no absence.
+            self.since_ms = {str(name): int(ms) for name, ms in json.loads(self._cell.value)}
+
+    def update(self, names: Iterable[str], now_ms: int) -> None:
+        """Record that exactly these members are away. A new absence begins at ``now_ms``."""
+        self.since_ms = {name: self.since_ms.get(name, now_ms) for name in sorted(names)}
+        self._cell.set(json.dumps(list(self.since_ms.items())).encode())
 
 
 def is_long_after(wall_ms: int | None, absent_ms: int) -> bool:

@@ -22,6 +22,7 @@ from typing import Final
 
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Dot, ReplicaId
+from parkingd.protocol.values.limits import RUN_BYTES_MAX
 from parkingd.protocol.wire.messages import Run
 
 RUN_OVERHEAD_BYTES: Final = 22
@@ -285,6 +286,17 @@ class EventLog:
                 taken.append(packed)
                 size = size_then
         return (Run(origin, first, tuple(taken)), size) if taken else (None, 0)
+
+    def runs(self, origin: ReplicaId, first: int, last: int) -> list[Run]:
+        """Events ``first``..``last`` for sending, in runs that fit a frame each."""
+        runs = []
+        while first <= last:
+            run, _ = self.span(origin, first, last, RUN_BYTES_MAX)
+            if run is None:
+                break  # Trimmed already: every disk of the roster has it.
+            runs.append(run)
+            first = run.last + 1
+        return runs
 
     def missing_runs(
         self, holder: CausalContext, peer: CausalContext, bytes_max: int

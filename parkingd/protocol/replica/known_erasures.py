@@ -10,7 +10,7 @@ from parkingd.core.state.erased_spellings import covered_until
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import HybridTime, ReplicaId
 from parkingd.protocol.replica.log_erasure import plates_of
-from parkingd.protocol.replica.saved_values import pack_registers
+from parkingd.protocol.replica.meta_rows import pack_registers
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 
 

@@ -16,6 +16,7 @@ from parkingd.core.state.erased_spellings import lacks_register
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.replica.event_log import EventLog
+from parkingd.protocol.replica.unsaved_log import UnsavedLog
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 
 SEGMENTS_MAX: Final = 20
@@ -26,58 +27,59 @@ a million events takes six minutes instead of three."""
 class LogErasure:
     """Scans the log of one node whenever a plate was erased."""
 
-    def __init__(self) -> None:
+    def __init__(self, log: EventLog, unsaved: UnsavedLog) -> None:
+        self._log = log
+        self._unsaved = unsaved
         self._scanned: object = None
         """The `erasure_stamp` at the beginning of the latest scan."""
         self._left: list[tuple[ReplicaId, int]] = []
         """The segments that remain to be scanned."""
-        self.rewritten: list[tuple[ReplicaId, int, bytes]] = []
-        """The changed events, for the next batch."""
-        self.has_ended = False
-        """A scan has ended since the last batch."""
         self.spellings: set[str] = set()
         """Spellings in the log that need a register: see `core.state.erased_spellings`."""
         self.pending_seq = 0
         """The seq of the last local erasure, until it is durable; otherwise 0."""
 
-    def keep_original(self, log: EventLog, dot: Dot, packed: bytes) -> None:
+    def on_local_erasure(self, seq: int) -> None:
+        """Record that this node has minted an erasure, which is not durable yet."""
+        self.pending_seq = seq
+
+    def keep_original(self, dot: Dot, packed: bytes) -> None:
         """Note the bytes of an event whose plate is about to be replaced."""
         if self.pending_seq:
-            log.originals.setdefault(dot, packed)
+            self._log.originals.setdefault(dot, packed)
 
-    def on_durable(self, log: EventLog, seq: int) -> None:
-        """The local events up to ``seq`` are on disk."""
+    def on_durable(self, seq: int) -> None:
+        """Record that the local events up to ``seq`` are on disk."""
         if 0 < self.pending_seq <= seq:
             self.pending_seq = 0
-            log.originals.clear()
+            self._log.originals.clear()
 
-    def step(self, log: EventLog, state: LotState) -> None:
+    def step(self, state: LotState) -> None:
         """Scan the next slice, if a scan is due."""
         erased, stamp = state.stays.erased, state.stays.erasure_stamp
         if not self._left:
             if not erased or self._scanned is stamp:
                 return
-            self._scanned, self._left = stamp, log.segments()
+            self._scanned, self._left = stamp, self._log.segments()
         for origin, number in self._left[:SEGMENTS_MAX]:
-            for seq, packed in log.segment(origin, number):
+            for seq, packed in self._log.segment(origin, number):
                 event = unpack_event_untrusted(origin, seq, packed)
                 without = erased_event(event, erased)
                 if without is not event:
-                    self.keep_original(log, (origin, seq), packed)
-                    packed = pack_event(without)
-                    log.replace(origin, seq, packed)
-                    self.rewritten.append((origin, seq, packed))
+                    self.keep_original((origin, seq), packed)
+                    self._unsaved.rewrite(origin, seq, pack_event(without))
                 for plate in plates_of(without):
                     if not plate.isascii() and lacks_register(state, plate):
                         self.spellings.add(plate)
         del self._left[:SEGMENTS_MAX]
-        self.has_ended |= not self._left
+        if not self._left:
+            self._unsaved.request_scrub()
 
-    def begin(self, log: EventLog, state: LotState) -> None:
+    def begin(self, state: LotState) -> None:
         """Scan the first slice at once, unless a scan is under way. A short log then loses the
         plate in the same commit as the records."""
         if not self._left:
-            self.step(log, state)
+            self.step(state)
 
 
 def plates_of(event: Event) -> tuple[str, ...]:

@@ -1,7 +1,7 @@
 """Recovery from a damaged database.
 
 While the node runs, its memory is intact, and it saves its whole state again. After a start, the
-state may be incomplete (see `replica.salvage`). The node then serves its gates and sends its events
+state may be incomplete (see `salvage`). The node then serves its gates and sends its events
 as usual, and requests a repair from a *donor*: a member that had the replicated state before the
 damage. Until the repair it serves snapshots only to empty nodes, because any other receiver would
 drop the records that are missing here.
@@ -22,7 +22,6 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import Member
 from parkingd.protocol.replica.log_replay import LogReplay
-from parkingd.protocol.replica.saved_values import META_INCOMPLETE
 from parkingd.protocol.replication.snapshots import Receiving, Repair, SnapshotReceiver
 from parkingd.protocol.wire.messages import Sender, SnapshotAbort, SnapshotRequest
 
@@ -63,13 +62,13 @@ class DamageRepair:
         if self._has_lost_all or (shared.replica.is_incomplete and not has_donor):
             shared.warn(WarningKind.RECORD_INCOMPLETE.of())
             if self._knows_members:
-                shared.replica.saved_values[META_INCOMPLETE] = b""
+                shared.replica.mark_complete()
 
     def observe(self, fact: StorageDamaged | StorageRebuilt) -> None:
         """Handle damage that the store has found while the node runs."""
         shared = self._shared
         if isinstance(fact, StorageDamaged):
-            shared.replica.must_save_all = True
+            shared.disk.on_damaged()
             shared.outbox.notice(Level.ERROR, "database_damaged", reason=fact.reason)
         else:
             shared.warn(WarningKind.DATABASE_DAMAGED.of(reason=fact.reason, file=fact.file))
@@ -184,5 +183,5 @@ class DamageRepair:
 
     def _finish(self) -> None:
         self._replay.stop()
-        self._shared.replica.saved_values[META_INCOMPLETE] = b""
+        self._shared.replica.mark_complete()
         self._shared.clear_warnings(WarningKind.AWAITING_REPAIR, WarningKind.RECORD_INCOMPLETE)

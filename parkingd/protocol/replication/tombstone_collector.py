@@ -19,7 +19,6 @@ request is retried after a day, so the tombstone is then *thinned*: it loses its
 with them much of its size. Here too, a stay that would reappear is first removed.
 """
 
-import json
 from collections.abc import Callable
 from typing import Final
 
@@ -30,8 +29,7 @@ from parkingd.core.lot.metadata import founded_ms
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, HybridTime, Now, ReplicaId
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.absences import absences, is_pinned
-from parkingd.protocol.replica.saved_values import META_ABSENCES
+from parkingd.protocol.replica.absences import is_pinned
 from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
@@ -118,7 +116,7 @@ class TombstoneCollector:
         absent_ms = self._note_absences(now)
         if not self._shared.replica.state.stays.tombstone_count:
             return 0
-        with self._shared.replica.collecting_tombstones():
+        with self._shared.replica.state.stays.unsaved.collecting_garbage():
             dropped = self._collect(now)
             if absent_ms:
                 dropped += self._drop_unpinned(absent_ms, now)
@@ -128,15 +126,14 @@ class TombstoneCollector:
         """Save who is away, and return when the latest absence began; 0 if there is none. An
         absence ends only when the member's events have arrived."""
         shared, replica = self._shared, self._shared.replica
-        known = absences(replica.saved_values)
+        known = replica.absences.since_ms
         names = set(shared.absent_nodes().values()) - shared.undiallable_nodes
         names |= known.keys() & {m.name for m in shared.peers_in_lot() if not m.is_synced_since(0)}
         if names != known.keys():
             now_ms = max(shared.clock.cluster_time_ms(now), physical_ms(replica.state.clock.last))
-            known = {it: known.get(it, now_ms) for it in names}
+            replica.absences.update(names, now_ms)
             self._pinned = {}
-            replica.saved_values[META_ABSENCES] = json.dumps(sorted(known.items())).encode()
-        return max(known.values(), default=0)
+        return max(replica.absences.since_ms.values(), default=0)
 
     def _drop_unpinned(self, absent_ms: int, now: Now) -> int:
         shared, stays = self._shared, self._shared.replica.state.stays

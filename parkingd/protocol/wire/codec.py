@@ -269,6 +269,15 @@ def unpack_record_untrusted(packed: bytes) -> Record:
     return record_of(_unpack(packed))
 
 
+def decodes_as_record(packed: bytes) -> bool:
+    """Whether these bytes from a damaged database are a valid row of a record."""
+    try:
+        unpack_record_untrusted(packed)
+    except Exception:  # noqa: BLE001 - any exception about a stored value is damage
+        return False
+    return True
+
+
 def unpack_rows_untrusted(rows: Sequence[bytes]) -> list[Record]:
     """The records that `pack_rows` packed: stays, then tombstones, then events of
     unknown kinds, then known plates."""

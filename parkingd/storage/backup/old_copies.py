@@ -21,7 +21,7 @@ from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.errors import LocalError, WireError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.replica.known_erasures import KnownErasures
-from parkingd.protocol.replica.saved_values import META_LOT
+from parkingd.protocol.replica.meta_rows import META_LOT
 from parkingd.storage.backup import daily_backups
 from parkingd.storage.backup.plate_erasure import draft_of, erase_plates
 from parkingd.storage.disk.data_dir import DATABASE_FILE, replace_file

@@ -14,6 +14,7 @@ from itertools import batched
 from pathlib import Path
 from typing import Final
 
+from parkingd.carpark.access.carried_removals import META_CARRIED
 from parkingd.core.events.erased import (
     erased_effect,
     erased_record,
@@ -25,7 +26,7 @@ from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.context.journal import erasures
 from parkingd.protocol.replica.known_erasures import CutOffs, KnownErasures
-from parkingd.protocol.replica.saved_values import META_CARRIED, pack_registers, unpack_registers
+from parkingd.protocol.replica.meta_rows import pack_registers, unpack_registers
 from parkingd.protocol.wire.codec import (
     pack_request,
     pack_rows,

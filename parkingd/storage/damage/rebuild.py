@@ -2,7 +2,7 @@
 
 The history (journal, counts and unfinished erasures) may exist on this node only, so its readable
 rows are copied. The replicated state comes from memory while the node runs, and from the readable
-rows at the start (see `protocol.replica.salvage`). The new file is complete and closed before the
+rows at the start (see `salvage`). The new file is complete and closed before the
 damaged one is set aside, so a crash at any point leaves one of the two in place.
 
 Both functions raise sqlite3.Error and OSError.
@@ -15,8 +15,9 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Final
 
-from parkingd.protocol.replica.salvage import Readable, decodes_as_record, salvage
+from parkingd.protocol.wire.codec import decodes_as_record
 from parkingd.protocol.wire.messages import Run
+from parkingd.storage.damage.salvage import Readable, salvage
 from parkingd.storage.disk.columns import unpack_run, unsigned
 from parkingd.storage.disk.files import (
     make_room_for_damaged,

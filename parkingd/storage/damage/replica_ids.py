@@ -10,11 +10,13 @@ import contextlib
 import sqlite3
 from pathlib import Path
 
+from parkingd.carpark.access.confirmation import META_UNCONFIRMED
 from parkingd.core.time.ids import ReplicaId, replica_hex
 from parkingd.errors import ConfigError, StorageError
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.replica.saved_values import META_LOT, META_RUNNING, META_UNCONFIRMED
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import META_RUNNING
+from parkingd.protocol.replica.meta_rows import META_LOT
 from parkingd.storage.damage.rebuild import STORE_ASIDE, STORE_DAMAGE, rebuild_at_start
 from parkingd.storage.disk.data_dir import DataDir, new_journal_name
 from parkingd.storage.disk.failures import is_damage

@@ -17,8 +17,8 @@ from typing import Final
 from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.salvage import decodes_as_record
-from parkingd.protocol.replica.saved_values import load_meta
+from parkingd.protocol.replica.meta_rows import load_meta
+from parkingd.protocol.wire.codec import decodes_as_record
 from parkingd.storage.disk.columns import unsigned
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.files import remove_database, set_aside_databases

@@ -9,7 +9,7 @@ import time
 from collections import deque
 from typing import Final
 
-from parkingd.protocol.context.node_context import STALL_MS
+from parkingd.protocol.replica.durability import STALL_MS
 
 HANG_S: Final = 5.0
 """A disk counts as failing when one operation takes this long, which is also the default timeout of

@@ -11,8 +11,7 @@ from parkingd.carpark.api.commands import Track
 from parkingd.core.events.records import Stay, dot_of, stay_cause, stay_since_ms
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
-from parkingd.protocol.replica.salvage import decodes_as_record
-from parkingd.protocol.wire.codec import unpack_rows_untrusted
+from parkingd.protocol.wire.codec import decodes_as_record, unpack_rows_untrusted
 
 
 def missing_entries(pending: Sequence[bytes], state: LotState, now_ms: int) -> list[Track]:

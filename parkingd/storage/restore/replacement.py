@@ -15,17 +15,13 @@ import shutil
 from pathlib import Path
 from typing import NamedTuple
 
-from parkingd.carpark.access.carried_removals import lacking_removals
+from parkingd.carpark.access.carried_removals import META_CARRIED, lacking_removals
 from parkingd.core.events.kinds import Event
 from parkingd.core.lot.devices import NO_DEVICES
 from parkingd.core.lot.metadata import LotMetadata, founder_of
 from parkingd.errors import WireError
-from parkingd.protocol.replica.saved_values import (
-    META_CARRIED,
-    META_MUST_JOIN,
-    pack_registers,
-    unpack_registers,
-)
+from parkingd.protocol.cluster.lifecycle.founding import META_MUST_JOIN
+from parkingd.protocol.replica.meta_rows import pack_registers, unpack_registers
 from parkingd.storage.damage.rebuild import STORE_ASIDE, STORE_DAMAGE
 from parkingd.storage.disk import files
 from parkingd.storage.history.journal_table import STORE_JOURNAL

@@ -16,18 +16,15 @@ from bisect import bisect_left
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
 
+from parkingd.carpark.access.confirmation import META_UNCONFIRMED
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.facts import PastDone, Persisted, StorageFailed, StorageRecovered
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import META_RUNNING
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.saved_values import (
-    META_LOT,
-    META_RUNNING,
-    META_UNCONFIRMED,
-    load_meta,
-)
+from parkingd.protocol.replica.meta_rows import META_LOT, load_meta
 from parkingd.protocol.values.past import (
     Changes,
     CountLacking,

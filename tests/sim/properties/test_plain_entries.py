@@ -17,6 +17,7 @@ from parkingd.errors import WireError
 from parkingd.protocol.api.effects import StoredState
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.context.journal import MORE, Journal, count_change
+from parkingd.protocol.replica.durability import DiskState
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.wire import codec
 from parkingd.protocol.wire.event_arrays import KIND_ENTER
@@ -171,18 +172,18 @@ def test_applying_a_run_of_entries_equals_applying_each_event(
     assert at_once.state.checksum() == one_by_one.state.checksum()
     assert at_once.state.clock.last == one_by_one.state.clock.last
     assert list(at_once.log.entries()) == list(one_by_one.log.entries())
-    assert at_once.take_batch() == one_by_one.take_batch()
+    assert DiskState(at_once).take_batch() == DiskState(one_by_one).take_batch()
 
 
 @settings(max_examples=100, deadline=None)
 @given(st.lists(st.tuples(st.integers(1, 99_000), entered | erased), min_size=4, max_size=8))
 def test_plain_entries_produce_the_same_journal_lines_as_their_events(run):
-    replica = replica_with([])
+    replicas = replica_with([]), replica_with([])
     at_once, one_by_one = (
-        Journal(replica, "x", 7, lambda _: 1_000, lambda: True) for _ in range(2)
+        Journal(it, DiskState(it), "x", 7, lambda _: 1_000, lambda: True) for it in replicas
     )
     packed = [codec.pack_event(Event(ORIGIN, 1, from_ms(time), body)) for time, body in run]
-    entries = replica.apply_run(Run(ORIGIN, 1, tuple(packed)))
+    entries, _ = (it.apply_run(Run(ORIGIN, 1, tuple(packed))) for it in replicas)
     assert isinstance(entries, PlainEntries)
     at_once.events([entries], Now(0, 1_000))
     one_by_one.events([list(entries)], Now(0, 1_000))

@@ -6,9 +6,9 @@ from parkingd.carpark.api.commands import AskToEnter, Leave
 from parkingd.carpark.api.outcomes import Decision
 from parkingd.carpark.operator.queries import warning_monitor
 from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.clock.lower_bound import META_TIME_LOWER_BOUND
 from parkingd.protocol.context import denial_budget, journal
-from parkingd.protocol.replica import replica, request_expiry
-from parkingd.protocol.replica.saved_values import META_TIME_LOWER_BOUND
+from parkingd.protocol.replica import durability, request_expiry
 from parkingd.protocol.replication import tombstone_collector
 from tests.support.scripted import Box, Stage
 
@@ -64,7 +64,7 @@ def test_much_garbage_gets_a_commit_of_its_own(monkeypatch: pytest.MonkeyPatch) 
     stage = Stage()
     (a,) = stage.found("a")
     a.track("KA1")
-    monkeypatch.setattr(replica, "GARBAGE_MAX", 3)
+    monkeypatch.setattr(durability, "GARBAGE_MAX", 3)
     last = [a.track(f"KB{number}") for number in range(3)][-1]
     commits(a)
     stage.pass_ms(3_000)

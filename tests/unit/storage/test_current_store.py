@@ -7,7 +7,8 @@ import pytest
 
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.facts import Fact, Persisted
-from parkingd.protocol.replica.saved_values import META_AGREED, META_CONTEXT, META_LOT_METADATA
+from parkingd.protocol.replica.agreed_head import META_AGREED
+from parkingd.protocol.replica.meta_rows import META_CONTEXT, META_LOT_METADATA
 from parkingd.protocol.wire.messages import Run
 from parkingd.storage import current_store
 from parkingd.storage.current_store import CurrentStore

@@ -15,7 +15,7 @@ from parkingd.core.lot.metadata import founder_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.replica.known_erasures import KnownErasures
-from parkingd.protocol.replica.saved_values import META_LOT
+from parkingd.protocol.replica.meta_rows import META_LOT
 from parkingd.storage.backup import old_copies
 from parkingd.storage.backup.old_copies import OldCopies, Retention
 from parkingd.storage.backup.plate_erasure import erase_plates

@@ -15,7 +15,8 @@ from parkingd.core.time.ids import REPLICA_MAX
 from parkingd.protocol.api.effects import PastJob, Persist, StoredState
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.api.facts import Fact, PastDone, Persisted
-from parkingd.protocol.replica.saved_values import META_LOT, META_RUNNING
+from parkingd.protocol.cluster.lifecycle.graceful_shutdown import META_RUNNING
+from parkingd.protocol.replica.meta_rows import META_LOT
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, MovedLines, Occurrence
 from parkingd.protocol.values.past import (
     ListChanges,

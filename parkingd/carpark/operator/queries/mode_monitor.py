@@ -19,8 +19,10 @@ from parkingd.core.time.ids import Now, ReplicaId
 from parkingd.core.time.zones import DAY_MS
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_MODES_REPORTED
 from parkingd.protocol.values.lines import Occurrence
+
+META_MODES_REPORTED: Final = "modes_reported"
+"""The time up to which the changes of modes have their journal lines."""
 
 TIMETABLE_ORIGIN: Final[ReplicaId] = int.from_bytes(b"\0timeta\0", "big")
 """The first of the origins in the dots of these lines. They have no events."""
@@ -41,6 +43,7 @@ class ModeMonitor:
 
     def __init__(self, shared: NodeContext, is_synced: Callable[[], bool]) -> None:
         self._shared = shared
+        self._reported = shared.replica.cells.register(META_MODES_REPORTED)
         self._is_synced = is_synced
         self._is_suspended = False
         self._started_ms = 0
@@ -60,13 +63,12 @@ class ModeMonitor:
         kind = WarningKind.TIMETABLE_SUSPENDED
         shared.replace_warnings((kind,), (kind.of(),) if self._is_suspended else ())
         if time.is_trusted and self._is_synced():
-            saved_ms = int.from_bytes(shared.replica.saved_values[META_MODES_REPORTED], "big")
+            saved_ms = int.from_bytes(self._reported.value, "big")
             start_ms = shared.clock_offsets.recorded_ms or time.ms - now.mono_ms + self._started_ms
             self._report_changes(gates, saved_ms or start_ms, time.ms)
 
     def _report_changes(self, gates: list[int], reported_ms: int, now_ms: int) -> None:
-        replica = self._shared.replica
-        metadata = replica.state.metadata
+        metadata = self._shared.replica.state.metadata
         if now_ms <= reported_ms <= now_ms + SET_BACK_MS:
             return
         lines = []
@@ -80,7 +82,7 @@ class ModeMonitor:
             lines += [_line(gate, it) for it in changes]
         for line in sorted(lines, key=lambda it: it.event or 0):
             self._shared.journal.add(line)
-        replica.saved_values[META_MODES_REPORTED] = now_ms.to_bytes(8, "big")
+        self._reported.set(now_ms.to_bytes(8, "big"))
 
 
 def _line(gate: int, change: ModeChange) -> Occurrence:

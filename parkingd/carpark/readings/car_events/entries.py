@@ -42,7 +42,7 @@ from parkingd.core.plates.normalization import UNREAD_WORDS, normalise_plate
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time import hybrid
 from parkingd.core.time.ids import HYBRID_MAX, Dot, HybridTime
-from parkingd.protocol.replica.absences import absences, is_long_after, is_pinned
+from parkingd.protocol.replica.absences import is_long_after, is_pinned
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.values import removals
 from parkingd.protocol.values.limits import CAUSES_MAX, COVERS_MAX, GATES_MAX
@@ -234,7 +234,7 @@ def mint_exit(
         group = ticket_group(replica.state.plate_list, plate, at_ms)
         # This exit may repeat one that has ended a stay, and `stand_ins` must still see that one.
         tombstones = [it for it in tombstones if it.matched == MATCHED_NONE]
-    absent_ms = absences(replica.saved_values).values()
+    absent_ms = replica.absences.since_ms.values()
     if absent_ms and is_long_after(
         since_ms, min(absent_ms)
     ):  # The new tombstone may be dropped first.

@@ -11,6 +11,7 @@ no event is recorded again. Both sides continue under the smaller lot id, which 
 """
 
 from collections.abc import Iterable
+from typing import Final
 
 from parkingd.core.events.kinds import Found, Join, Setting
 from parkingd.core.lot.levels import LEVEL
@@ -24,8 +25,10 @@ from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_MUST_JOIN
 from parkingd.protocol.wire.messages import Address, Hello, Sender
+
+META_MUST_JOIN: Final = "must_join"
+"""Not empty while a restore has left this node to copy the record of a member."""
 
 HANDSHAKE_WAIT_FACTOR = 2
 """A candidate in handshake extends the wait before a founding to at most this many windows."""
@@ -50,6 +53,7 @@ class Founding:
 
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
+        self._restore_mark = shared.replica.cells.register(META_MUST_JOIN)
         self._started_ms = now.mono_ms
         self._ready_ms: int | None = None
         self._window_ms = 0
@@ -127,7 +131,7 @@ class Founding:
         id. ``deadlines_ms``: the deadlines of the waiting requests."""
         shared = self._shared
         if shared.has_lot:
-            shared.replica.saved_values[META_MUST_JOIN] = b""
+            self._restore_mark.set(b"")
         if shared.is_strong or self._must_join:
             if shared.lot is not None:
                 self._mint_join(now)
@@ -135,7 +139,7 @@ class Founding:
         if shared.lot is not None:
             self._mint_join(now)
             # No member sends the state before this node has its join on disk.
-            is_saving = shared.replica.durable_seq < shared.replica.own_seq
+            is_saving = shared.disk.durable_seq < shared.replica.own_seq
             if shared.has_lot or is_receiving or is_saving or self._ready_ms is None:
                 self._orphan_ms = None
             elif self._orphan_ms is None:
@@ -151,7 +155,7 @@ class Founding:
     def _must_join(self) -> bool:
         shared = self._shared
         never_founds = shared.settings.must_join or shared.settings.is_observer
-        return never_founds or bool(shared.replica.saved_values[META_MUST_JOIN])
+        return never_founds or bool(self._restore_mark.value)
 
     def _is_search_over(self, deadlines_ms: Iterable[int], now: Now) -> bool:
         if self._ready_ms is None:

@@ -80,7 +80,7 @@ class HeartbeatSender:
         thinning.update(now)
         beat = Heartbeat(
             self._beat,
-            shared.replica.durable_seq if shared.lot is not None else 0,
+            shared.disk.durable_seq if shared.lot is not None else 0,
             now.wall_ms,
             failure_detector.refutation,
             self._leaving.is_leaving,
@@ -91,7 +91,7 @@ class HeartbeatSender:
             thinning.every,
             tuple([member.name for member in thinning.watchers]),
             failure_detector.calls if thinning.every > 1 else 0,
-            shared.replica.failing,
+            shared.disk.is_failing,
             failure_detector.sightings.to_report(now),
             self._is_commit_overdue(now),
             round((shared.clock.cluster_time_ms(now) - now.wall_ms) / 1000),
@@ -114,7 +114,7 @@ class HeartbeatSender:
             waiting.append(_Uncommitted(replica.id, replica.own_seq, now.mono_ms))
         while waiting:
             origin, seq, since_ms = waiting[0]
-            if origin == replica.id and seq > replica.durable_seq:
+            if origin == replica.id and seq > self._shared.disk.durable_seq:
                 return now.mono_ms - since_ms >= COMMIT_OVERDUE_MS
             waiting.popleft()
         return False

@@ -36,4 +36,4 @@ class LotAnnouncement:
     def _shown(self) -> tuple[bytes | None, bool]:
         """The lot that a hello names, and whether its founding is on disk."""
         shown_lot, replica = self._shared.shown_lot, self._shared.replica
-        return shown_lot, replica.lot is not None and replica.is_founding_durable
+        return shown_lot, replica.lot is not None and self._shared.disk.is_founding_durable

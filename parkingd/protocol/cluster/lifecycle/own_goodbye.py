@@ -9,7 +9,6 @@ from collections.abc import Callable
 from parkingd.core.lot.goodbyes import goodbye_setting
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.replica.saved_values import META_AWAITS_SHARE
 
 
 class OwnGoodbye:
@@ -20,8 +19,7 @@ class OwnGoodbye:
         must be false while the node is leaving."""
         self._shared = shared
         self._may_mint = may_mint
-        is_waiting = bool(shared.replica.saved_values[META_AWAITS_SHARE])
-        self.is_in_force = is_waiting or shared.settings.name in shared.goodbyes()
+        self.is_in_force = shared.settings.name in shared.goodbyes()
         """This process has no share yet: it started after a goodbye, or it joined a member that has
         none. `FairShares` clears it."""
 

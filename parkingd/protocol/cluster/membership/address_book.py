@@ -20,9 +20,11 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, LEFT, Member
-from parkingd.protocol.replica.saved_values import META_ADDRESS_BOOK
+from parkingd.protocol.replica.saved_cells import Urgency
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import Address, Whereabouts
+
+META_ADDRESS_BOOK: Final = "address_book"
 
 SOURCE: Final = "memory"
 """The source name of the address book in the candidate list, like ``mdns`` and ``static``."""
@@ -36,8 +38,9 @@ class AddressBook:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
+        self._cell = shared.replica.cells.register(META_ADDRESS_BOOK, Urgency.STARTS_BATCH)
         self._entries = shared.whereabouts
-        self._entries |= unpack_address_book(shared.replica.saved_values[META_ADDRESS_BOOK])
+        self._entries |= unpack_address_book(self._cell.value)
         self._released: frozenset[ReplicaId] = frozenset()
         """The value of `LotMetadata.released` at the last `tick`."""
 
@@ -124,7 +127,7 @@ class AddressBook:
 
     def _save(self) -> None:
         entries = {n: (e.replica, e.host, e.port, e.incarnation) for n, e in self._entries.items()}
-        self._shared.replica.saved_values[META_ADDRESS_BOOK] = json.dumps(entries).encode()
+        self._cell.set(json.dumps(entries).encode())
 
 
 def unpack_address_book(packed: bytes) -> dict[str, Whereabouts]:

@@ -27,7 +27,6 @@ from parkingd.protocol.cluster.membership.search_warnings import SearchWarnings
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE, NameConflicts
 from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, ClockEstimate, Member, Reach
-from parkingd.protocol.replica.saved_values import META_UNCONFIRMED
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import (
     REFUSED_NAME_TAKEN,
@@ -88,6 +87,7 @@ class Peering:
         self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
         self._next_lot_query_ms = 0
+        self._unconfirmed_lot: bytes | None = None
         self._original: tuple[ReplicaId, Address] | None = None
         """The id that this node is giving up, and the address of the node that keeps it."""
         self._original_due_ms = now.mono_ms
@@ -112,6 +112,10 @@ class Peering:
         if now.mono_ms >= self._next_lot_query_ms:
             self._next_lot_query_ms = now.mono_ms + self._shared.settings.hello_retry_ms
             self._query_lots(now)
+
+    def announce_unconfirmed(self, lot: bytes | None) -> None:
+        """Send this value as `Hello.unconfirmed` from now on. The layer above interprets it."""
+        self._unconfirmed_lot = lot
 
     def _greet_original(self, shared_id: ReplicaId, address: Address, now: Now) -> None:
         if self._shared.replica_id != shared_id:
@@ -194,7 +198,7 @@ class Peering:
             shared.context_wire(),
             shared.settings.ephemeral,
             shared.settings.version,
-            shared.has_lot and shared.replica.is_founding_durable,
+            shared.has_lot and shared.disk.is_founding_durable,
             tuple(peers)[:HELLO_PEERS_MAX],
             LEVEL,
             self.book.away(name),
@@ -205,7 +209,7 @@ class Peering:
             self.name_conflicts.uptime_ms(now),
             self.name_conflicts.is_welcomed,
             is_observer=shared.settings.is_observer,
-            unconfirmed=shared.replica.saved_values[META_UNCONFIRMED] or None,
+            unconfirmed=self._unconfirmed_lot,
             equipped_lot=self.other_car_parks.equipped_lot(),
         )
 

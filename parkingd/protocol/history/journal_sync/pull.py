@@ -183,7 +183,7 @@ class JournalPull:
     def state(self) -> PastState:
         """Whether this node has the whole combined journal of all nodes."""
         shared = self._shared
-        if shared.settings.ephemeral or shared.replica.failing:
+        if shared.settings.ephemeral or shared.disk.is_failing:
             return PastState(False, "this node has no working disk")
         if awaited := self.awaited():
             return PastState(False, f"copying from {_names(awaited)}")

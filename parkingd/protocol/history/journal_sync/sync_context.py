@@ -62,7 +62,7 @@ class SyncContext:
         """Whether this node's copy of the combined journal may be read and written. After a jump of
         the clock, its lines may still have wrong times."""
         shared = self._shared
-        has_disk = not (shared.settings.ephemeral or shared.replica.failing)
+        has_disk = not (shared.settings.ephemeral or shared.disk.is_failing)
         is_changing = self._is_joining() or shared.clock_offsets.has_jumped(now)
         return has_disk and shared.has_lot and not is_changing
 

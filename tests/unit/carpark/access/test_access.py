@@ -16,7 +16,7 @@ from parkingd.core.lot.agreed_log import EMPTY
 from parkingd.protocol.api.facts import ActionTaken, Candidate
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcome import Failure
-from parkingd.protocol.replica.replica import head_after
+from parkingd.protocol.replica.agreed_head import head_after
 from tests.support.scripted import Box, Stage
 from tests.support.watching import warns
 

@@ -124,7 +124,7 @@ def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corr
     stage.pass_ms(1_000)
     forget(c)
     c.receive_events(a, dot)
-    delta = Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])))
+    delta = Delta(tuple(c.node._shared.replica.log.runs(*dot, dot[DOT_SEQ])))
     b.receive(c.sender(None), delta)
     c.stop()
     stage.heal()
@@ -136,7 +136,7 @@ def test_an_erased_stay_that_arrives_before_its_register_is_not_reported_as_corr
     c.start(knows=["a"])
     stage.pass_ms(6_000)
     assert len(checksums(a, b, c)) == 1
-    assert b.node._shared.replica.shown_checksum() is not None
+    assert b.node._shared.disk.shown_checksum() is not None
 
 
 def test_a_node_whose_clock_was_behind_erases_the_plate_once_it_catches_up() -> None:
@@ -546,7 +546,7 @@ def test_a_node_relays_no_erased_event_before_its_erasure_is_durable(arrives_fir
     c.commits = False
     c.submit(ForgetPlate("KA314"))
     c.receive_events(a, dot)
-    b.receive(c.sender(None), Delta(tuple(c.node._shared.replica.runs_of(*dot, dot[DOT_SEQ]))))
+    b.receive(c.sender(None), Delta(tuple(c.node._shared.replica.log.runs(*dot, dot[DOT_SEQ]))))
     c.stop(keep=False)
     stage.pass_ms(100)
     assert b.node.state.plate_list.entries == a.node.state.plate_list.entries
@@ -559,7 +559,7 @@ def test_a_node_relays_the_erased_event_once_its_erasure_is_durable() -> None:
     stage.partition("a")
     (dot,) = a.ask(ListPlate(ListRow(1, "KA314")), Change).created
     forget(a)
-    (run,) = a.node._shared.replica.runs_of(*dot, dot[DOT_SEQ])
+    (run,) = a.node._shared.replica.log.runs(*dot, dot[DOT_SEQ])
     assert erased_key("KA314").encode() in run.events[0]
 
 

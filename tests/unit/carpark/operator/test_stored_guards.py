@@ -14,7 +14,7 @@ from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.lot.registers import GUARD_REASON
 from parkingd.protocol.api.outcome import Outcome
-from parkingd.protocol.replica.replica import head_after
+from parkingd.protocol.replica.agreed_head import head_after
 from tests.support.ruled_lots import enter
 from tests.support.scripted import Box, Stage
 from tests.support.watching import wait_until

@@ -12,7 +12,7 @@ from parkingd.core.events.terms import Terms
 from parkingd.core.lot.agreed_log import AGREED, EMPTY
 from parkingd.devices.mqtt.events import PendingEvents
 from parkingd.protocol.api.event_types import AT_GATE
-from parkingd.protocol.replica.replica import head_after
+from parkingd.protocol.replica.agreed_head import head_after
 from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.values.past import ReadPast
 from tests.support.memory_history import MemoryHistory

@@ -6,7 +6,7 @@ import pytest
 
 from parkingd.protocol.api.facts import ClockSet
 from parkingd.protocol.api.node_warnings import WarningKind
-from parkingd.protocol.replica.saved_values import META_CLOCK_EVIDENCE
+from parkingd.protocol.clock.evidence import META_CLOCK_EVIDENCE
 from tests.support.nights import switch_on
 from tests.support.scripted import Stage
 from tests.support.timetables import HOUR_MS, MONDAY, leap, set_hours

@@ -5,19 +5,23 @@ import pytest
 from parkingd.core.events.records import Stay, dot_of
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.effects import StoredState
+from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.clock.offsets import ClockOffsets
-from tests.support.scripted import WALL_MS, Stage
+from parkingd.protocol.replica.durability import DiskState
+from parkingd.protocol.replica.replica import Replica
+from tests.support.scripted import WALL_MS
 from tests.unit.protocol.clock.wrong_clocks import HOUR_MS
 
 SEQ = 1_000
 
 
 @pytest.fixture
-def offsets(stage: Stage) -> ClockOffsets:
+def offsets() -> ClockOffsets:
     """The offsets of replica 1, whose clock has jumped by an hour, a second after `WALL_MS`. All
     its events are from before the jump."""
-    (box,) = stage.found("a")
-    offsets = ClockOffsets(box.node._shared.replica, "")
+    replica = Replica(NodeSettings(name="a"), StoredState(1, 1, fresh=True))
+    offsets = ClockOffsets(replica, DiskState(replica), "")
     offsets.note(Now(0, WALL_MS), WALL_MS, line=1)
     jumped_ms = WALL_MS + 1_000 + HOUR_MS
     offsets.note(Now(1_000, jumped_ms), jumped_ms, line=2)

@@ -7,8 +7,8 @@ import pytest
 from parkingd.carpark.api.commands import ForgetMember, Remove
 from parkingd.carpark.api.outcomes import Change
 from parkingd.protocol.api.settings import DAY_MS
-from parkingd.protocol.replica.absences import absences
-from parkingd.protocol.replica.saved_values import META_ABSENCES
+from parkingd.protocol.replica.absences import META_ABSENCES, Absences
+from parkingd.protocol.replica.saved_cells import SavedCells
 from parkingd.protocol.replication import tombstone_collector
 from parkingd.protocol.wire.messages import Delta, PullReply
 from tests.support.scripted import Box, Stage
@@ -164,16 +164,16 @@ def test_nodes_converge_if_a_dropped_tombstone_would_have_ended_a_stay_with_a_mi
 def test_forgetting_the_member_ends_its_absence() -> None:
     lot = Lot()
     lot.pass_days(2)
-    saved = lot.a.node._shared.replica.saved_values
-    assert list(absences(saved)) == ["b"]
+    absences = lot.a.node._shared.replica.absences
+    assert list(absences.since_ms) == ["b"]
     lot.a.ask(ForgetMember("b"), Change)
     lot.stage.pass_ms(2_000)
-    assert not absences(saved)
+    assert not absences.since_ms
 
 
 @pytest.mark.parametrize("value", [b"\xff", b"7", b'[["b", null]]'])
 def test_an_unreadable_value_holds_no_absence(value: bytes) -> None:
-    assert absences({META_ABSENCES: value}) == {}
+    assert Absences(SavedCells({META_ABSENCES: value})).since_ms == {}
 
 
 def test_the_tombstones_of_an_exit_loop_do_not_wait_for_an_absent_member() -> None:

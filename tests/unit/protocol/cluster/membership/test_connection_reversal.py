@@ -9,7 +9,6 @@ from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from parkingd.protocol.members import ALIVE, DEAD
-from parkingd.protocol.replica.absences import absences
 from parkingd.protocol.wire.messages import Address, Hello, Pull, Unreachable
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
 from tests.support.watching import status, warns
@@ -142,7 +141,7 @@ def test_lanes_that_only_dial_out_need_no_link_to_each_other(have_met: bool) -> 
     stage.pass_ms(CONNECT_MS + 5_000)
     for box in (office, *lanes):
         assert (dict(status(box).members)["alive"], status(box).warnings) == (3, ())
-        assert not absences(box.node._shared.replica.saved_values), "nobody pins tombstones"
+        assert not box.node._shared.replica.absences.since_ms, "nobody pins tombstones"
         linked = Condition("members", 3 if box is office else 2, False)
         handle = box.submit(WaitFor((linked,)))
         stage.pass_ms(300)

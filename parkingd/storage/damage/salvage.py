@@ -12,21 +12,20 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import chain
 from typing import Final, NamedTuple
 
+from parkingd.carpark.routing.exit_queue import META_EXIT_QUEUE
 from parkingd.core.events.kinds import Event, Exit
 from parkingd.core.events.records import Record, dot_of
 from parkingd.core.lot.agreed_log import AGREED, head_of
 from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Dot, ReplicaId
 from parkingd.protocol.api.effects import Persist
+from parkingd.protocol.replica.agreed_head import META_AGREED
 from parkingd.protocol.replica.event_log import EventLog
-from parkingd.protocol.replica.saved_values import (
-    META_AGREED,
+from parkingd.protocol.replica.meta_rows import (
     META_CONTEXT,
     META_EARLY,
-    META_EXIT_QUEUE,
     META_FLOORS,
     META_HYBRID,
-    META_INCOMPLETE,
     META_LOT,
     META_LOT_METADATA,
     PackedLot,
@@ -37,6 +36,7 @@ from parkingd.protocol.replica.saved_values import (
     pack_held,
     unframed,
 )
+from parkingd.protocol.replica.replica import META_INCOMPLETE
 from parkingd.protocol.wire.codec import (
     pack_request,
     pack_rows,
@@ -117,11 +117,6 @@ def salvage(readable: Readable) -> Persist | None:
         requests=tuple(requests.items()),
         meta=tuple(meta.items()),
     )
-
-
-def decodes_as_record(packed: bytes) -> bool:
-    """Whether these bytes are a valid row of a record."""
-    return _decoded(unpack_record_untrusted, packed) is not None
 
 
 def _decoded[*Arguments, T](decode: Callable[[*Arguments], T], *arguments: *Arguments) -> T | None:

@@ -1,12 +1,10 @@
-"""The rows of the meta table: what a replica stores besides events, records and requests.
+"""The rows of the meta table that describe the state as a whole, and their formats.
 
-This module packs and loads the causal context and the highest hybrid time that a batch covers, the
-lot metadata, and the seqs up to which the log was trimmed.
+They hold the causal context and the highest hybrid time that a batch covers, the lot metadata, and
+the seqs up to which the log was trimmed. The other rows belong to the parts: see `saved_cells`.
 """
 
-import json
 from collections.abc import Iterable, Iterator
-from itertools import islice
 
 from parkingd.core.events.kinds import Event
 from parkingd.core.lot.metadata import Key, LotMetadata
@@ -29,88 +27,12 @@ META_LOT_METADATA = "small"
 META_EARLY = "early"
 META_FLOORS = "floors"
 META_LOT = "lot"
-META_ADDRESS_BOOK = "address_book"
-"""The last known address of each member: see `membership.address_book`."""
-META_ABSENCES = "absences"
-"""Since when each member is away: see `absences`."""
-META_CORRECTIONS = "count_corrections"
-"""The last result of the estimate: see `saved_count`."""
-META_KEPT_SPACES = "kept_spaces"
-"""The spaces reserved for unreachable members: see `admission.fair_shares`."""
-META_AWAITS_SHARE = "awaits_share"
-"""Not empty while a new node has met only members without a share: see `admission.fair_shares`."""
-META_AGREED = "agreed"
-"""The head of the local copy of the agreed log: see `core.lot.agreed_log`."""
-META_EXIT_QUEUE = "late_exits"
-"""Exits that wait for a quorum: see `routing.exit_queue`."""
-META_TIME_LOWER_BOUND = "trusted_time"
-"""A lower bound of the current time: see `clock.lower_bound`."""
-META_CLOCK_OFFSETS = "dating"
-"""The clock offsets under which events were recorded, saved with them: see
-`clock.offsets`."""
-META_CLOCK_EVIDENCE = "clock_evidence"
-"""Whether the wall clock has been set since the boot: see `clock.evidence`."""
-META_INTENDED_TIMES = "intended_times"
-"""The newest `INTENDED_TIMES_MAX` entries of `Replica.intended_times_ms`."""
-META_POSTPONED = "postponed"
-"""The records that late readings have left open: see `readings.late_readings`."""
-META_JOIN_KNOWN = "join_known"
-"""The replica id whose join a member is known to hold."""
-META_ABANDONED_ID = "abandoned_id"
-"""The last replica id that this node has given up: see `identity.replica_id_check`."""
-META_CLEAN_STOP = "clean_stop"
-"""The last dot of a process that has left with a confirmed id: see `identity.replica_id_check`."""
-META_RUNNING = "running"
-"""Empty after a clean stop or a restore: see `notifications.power_cut`."""
-META_POWER_CUTS = "power_cuts"
-"""The daily starts after a power cut: see `notifications.power_cut`."""
-META_INCOMPLETE = "incomplete"
-"""Not empty while the state may lack records that its context covers: see `salvage`."""
-META_MODES_REPORTED = "modes_reported"
-"""The time up to which changes of modes have their journal lines: see `queries.mode_monitor`."""
-META_UNCONFIRMED = "unconfirmed"
-"""The id of a lot that was restored from a backup: see `access.confirmation`."""
-META_CARRIED = "carried_removals"
-"""The removals that a restore has taken from the replaced database: see `carried_removals`."""
-META_MUST_JOIN = "must_join"
-"""Not empty while a restore has left this node to copy the record of a member: see `founding`."""
-
-INTENDED_TIMES_MAX = 1_000
-"""How many intended times are saved. After a restart, clock repair gives the other events the times
-of their arrival."""
-
-BATCH_STARTING_KEYS = (
-    META_UNCONFIRMED,
-    META_ADDRESS_BOOK,
-    META_INCOMPLETE,
-    META_KEPT_SPACES,
-    META_AWAITS_SHARE,
-    META_EXIT_QUEUE,
-    META_CLEAN_STOP,
-    META_RUNNING,
-    META_POWER_CUTS,
-    META_CLOCK_EVIDENCE,
-)
-OPAQUE_KEYS = (
-    *BATCH_STARTING_KEYS,
-    META_CLOCK_OFFSETS,
-    META_TIME_LOWER_BOUND,
-    META_ABANDONED_ID,
-    META_POSTPONED,
-    META_ABSENCES,
-    META_CORRECTIONS,
-    META_MODES_REPORTED,
-    META_CARRIED,
-    META_MUST_JOIN,
-)
-"""The keys of `Replica.saved_values`. A change of one of `BATCH_STARTING_KEYS` causes a commit; the
-other values are saved with the next commit that happens anyway."""
 
 
 def load_meta(meta: dict[str, bytes], state: LotState, log: EventLog) -> None:
     """Load the meta rows into an empty state and log. Raises WireError if a row is corrupt."""
     if META_CONTEXT in meta:
-        state.context = CausalContext.from_parts(unpack_context_untrusted(meta[META_CONTEXT]))
+        state.load_context(CausalContext.from_parts(unpack_context_untrusted(meta[META_CONTEXT])))
         state.clock.merge(int.from_bytes(meta[META_HYBRID], "big"))
         for part in unframed(meta.get(META_EARLY, b"")):
             state.stays.early.update(dict.fromkeys(_dots_untrusted(part)))
@@ -163,20 +85,6 @@ class PackedLot:
             packed[key] = event, part if cached is event else pack_registers([event])
         self._packed = packed
         return b"".join([part for _, part in packed.values()])
-
-
-def pack_intended(times_ms: dict[Dot, int]) -> bytes:
-    """Pack the newest of these times by dot, for `META_INTENDED_TIMES` or `META_POSTPONED`."""
-    newest = islice(reversed(times_ms.items()), INTENDED_TIMES_MAX)
-    return json.dumps([(*dot, time_ms) for dot, time_ms in newest][::-1]).encode()
-
-
-def unpack_intended(packed: bytes) -> dict[Dot, int]:
-    """Decode the times by dot that `pack_intended` wrote. An unreadable value counts as empty."""
-    try:
-        return {(int(origin), int(seq)): int(ms) for origin, seq, ms in json.loads(packed)}
-    except ValueError, TypeError:
-        return {}
 
 
 def pack_id(replica: ReplicaId) -> bytes:
