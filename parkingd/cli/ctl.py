@@ -49,7 +49,7 @@ garbage collection takes an eighth of its time.
 LOCAL_TIME_COMMANDS: Final = ("list", "report", "top")
 """These use local time in every output format."""
 TIME_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period")
-"""The flags with a time, among those that are declared by hand."""
+"""The flags that take a time, in the commands that are not derived from a verb."""
 
 
 def main(argv: Sequence[str] | None = None) -> int:

@@ -116,8 +116,8 @@ def _main(arguments: Sequence[str], output: contextlib.ExitStack) -> int:
 
 
 def _start_json_log(arguments: Sequence[str]) -> None:
-    """Begin the log at once if a start asks for JSON, so that it also has a mistake in the flags or
-    in the settings."""
+    """Start the log before the flags are parsed, if they ask for a start with JSON. An error in the
+    flags or in the settings is then logged as JSON too."""
     if (given := start_flags(arguments)) is not None:
         log_format, name = log_settings(given, os.environ, config_file=given.pop("config", None))
         if log_format == "json":

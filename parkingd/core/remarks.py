@@ -34,7 +34,7 @@ def code_of(text: str) -> str | None:
 
 
 def reworded(source: str, text: str, /, **more: str | int) -> str:
-    """The text, with the code and the values of ``source`` if that has any."""
+    """Return the new text with the code and the values of ``source``, if that has any."""
     return Coded(text, source.code, **source.values | more) if isinstance(source, Coded) else text
 
 

@@ -33,7 +33,7 @@ from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 
 def listed(current: Access, command: commands.AccessRead) -> TokenList | UserList:
-    """The tokens or the accounts, by name."""
+    """List the tokens or the accounts that the command asks for, sorted by name."""
     if isinstance(command, commands.ReadUsers):
         accounts = sorted(_accounts(current), key=lambda it: it.name)
         return UserList(
@@ -81,7 +81,8 @@ class AccessChanges:
                 assert_never(command)
 
     def _add_token(self, current: Access, command: commands.AddToken, now: Now) -> Outcome:
-        """Create the token. A retry has the same secret on every node, and so the same register."""
+        """Create the token. A retry has the same secret on every node, and so writes the same
+        register."""
         name, role, secret = command.name, command.role, command.token
         grant = access.token_grant(access.digest_of(secret), name, role)
         if grant.id in current.removed:
@@ -169,7 +170,8 @@ class AccessChanges:
         return Change((), ())
 
     def _sign_out(self, current: Access, command: commands.SignOut, now: Now) -> Setting:
-        """The write that ends the session. If there is no room for it, all sessions end."""
+        """Build the register write that ends the session. If that session cannot be recorded alone,
+        the write ends all sessions of the account."""
         shared, ending = self._shared, None
         if command.session and command.until_ms is not None:
             ending = current.session_ending(
@@ -215,7 +217,7 @@ def _name_refusal(current: Access, name: str, in_file: Iterable[Grant]) -> Failu
 
 
 def _unused_name(current: Access, name: str) -> str:
-    """This name, with a number appended if it is taken, as by a token from another machine's
-    file."""
+    """Make this name unique by appending a number. It may be taken, for example by a token from
+    another machine's file."""
     numbered = (f"{name[: access.NAME_LENGTH_MAX - 5]}-{number}" for number in count(2))
     return next(it for it in chain((name,), numbered) if not named(current.grants.values(), it))

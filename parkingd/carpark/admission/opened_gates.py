@@ -5,9 +5,9 @@
   in by that person, because a camera need not read a standing car again. A timetable records no
   car: nobody has seen that the driver is still there.
 
-Both follow from the state, so they survive the death of the node that took the command. One node
-acts at once: the node of the pulse, or the owner of the held gate. The others act after
-`TAKEOVER_MS`. The entry's request id follows from the denial, so the car counts once.
+Both rules depend only on the replicated state, so they survive the death of the node that took the
+command. One node acts at once: the node of the pulse, or the owner of the held gate. The others act
+after `TAKEOVER_MS`. The entry's request id follows from the denial, so the car counts once.
 """
 
 from collections.abc import Callable, Iterable
@@ -41,7 +41,8 @@ ATTEMPT_MS: Final = 1_000
 
 
 class OpenedGates:
-    """Records what follows from the confirmed pulses of the barriers."""
+    """Ends the waits of drivers whose barrier has opened, and records the cars that a hold lets
+    in."""
 
     def __init__(
         self,
@@ -64,7 +65,7 @@ class OpenedGates:
         self.check(self._shared.journal.gate_cars().pulsed_ms, now)
 
     def check(self, gates: Iterable[int], now: Now) -> None:
-        """End the waits that the barriers of these gates have answered."""
+        """End the wait of each driver at these gates whose barrier has opened."""
         shared = self._shared
         for gate in gates:
             denied_ms = self._pulsed_wait_ms(gate, now)
@@ -81,7 +82,8 @@ class OpenedGates:
                 self._let_through(gate, now)
 
     def _pulsed_wait_ms(self, gate: int, now: Now) -> int:
-        """The time of the wait that a confirmed `gate pulse` has yet to end, or 0."""
+        """When the driver began to wait for whom a `gate pulse` has opened the barrier; 0 if no
+        such wait is open."""
         shared = self._shared
         event = shared.replica.state.metadata.setting_event(pulse_key(gate))
         if event is None or not isinstance(pulse := event.body, Setting) or not pulse.request:
@@ -97,7 +99,7 @@ class OpenedGates:
         return 0 if is_ended or denied_ms > now_ms + AHEAD_MS_MAX else denied_ms
 
     def _wait_at_hold(self, gate: int, now: Now) -> Occurrence | None:
-        """The denial of the driver in front of a barrier that is now held open."""
+        """The denial of the driver who waits at this gate, if its barrier is now held open."""
         shared, cars = self._shared, self._shared.journal.gate_cars()
         now_ms = shared.clock.cluster_time_ms(now)
         line = cars.waiting(gate, now_ms)
@@ -126,7 +128,8 @@ class OpenedGates:
         end_wait(shared, gate, line.at_ms, None, now)
 
     def _is_outside(self, denial: Occurrence, now: Now) -> bool:
-        """Whether the denied car has not come in at another gate, or with its holder's tag."""
+        """Whether the denied car is still outside. It may have come in at another gate, or with its
+        holder's tag."""
         state, cars = self._shared.replica.state, self._shared.journal.gate_cars()
         plate, now_ms = denial.plate, self._shared.clock.cluster_time_ms(now)
         return plate is None or not (

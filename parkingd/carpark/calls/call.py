@@ -32,7 +32,8 @@ class Screened:
     has_opened: bool
     """Whether the barrier had already opened for this car when the reading arrived."""
     counted_as: str = ""
-    """The warning that another candidate has replaced the best reading; empty: none has."""
+    """The warning that names the candidate plate which has replaced the camera's best reading;
+    empty if none has."""
 
 
 class AtBarrier(NamedTuple):
@@ -55,13 +56,16 @@ class AwaitedOpening:
     was_recorded: bool
     """This node had a record of the id when the request arrived."""
     is_reading: bool
-    """The request is an `enter` or an `exit`, and no command of a person who sees its result."""
+    """Whether the request is an `enter` or an `exit`. Otherwise it is the command of a person, who
+    sees its result."""
     is_live: bool
     """The request has reached this node in time for a pulse."""
     is_decided: bool = False
-    """A decision has asked for the opening. Otherwise the response decides."""
+    """Whether a decision that opens the barrier has been noted. If not, the response is examined
+    instead."""
     is_retried_here: bool = False
-    """This node has forwarded the request twice, and a member has found its id repeated."""
+    """Whether a member has found the id repeated only because this node has forwarded the request
+    twice."""
 
 
 class Delegator(NamedTuple):
@@ -71,7 +75,8 @@ class Delegator(NamedTuple):
     link: Address | Route
     nonce: int
     sent_ms: int | None
-    """When the member sent it; None if the request goes on although the member falls silent."""
+    """When the member sent the attempt; None if the request must be completed even if the member
+    falls silent."""
 
 
 @dataclass(slots=True, eq=False)
@@ -79,24 +84,26 @@ class Call:
     """One request. The part that holds it replies, queues it, or passes it to another part."""
 
     handle: Handle | None
-    """Names the client to the driver; None if the request comes from ``delegator``."""
+    """The driver's handle of the client; None if the request comes from ``delegator``."""
     command: Command
     deadline_ms: int
     arrived_ms: int | None
-    """Given if the deadline is not the client's own: see `Node.submit`."""
+    """When the request arrived; set only if the client has stated no deadline: see
+    `Node.submit`."""
     answers: list[Answer]
-    """The one list from which `RequestHandling.send_replies` takes all replies."""
+    """The list of replies that all calls share. `RequestHandling.send_replies` empties it."""
     cancel: Callable[[], None] | None = None
     """Takes the call out of the queue in which it waits. That queue sets it."""
     screened: Screened | None = None
     opening: AwaitedOpening | None = None
     delegator: Delegator | None = None
     may_delegate: bool = True
-    """False: the call is late, or no member has performed it. Its local reply is then final."""
+    """Whether the call may still be delegated. It may not if it is late, or if no member has
+    performed it. Its local reply is then final."""
     delegated_outcome: Outcome | None = None
     """The result of delegating the call. It replaces the local reply."""
     waits_since_ms: int | None = None
-    """When it arrived, if a driver waits for its decision."""
+    """When the request arrived; set only if a driver waits for its decision."""
 
     def reply(self, outcome: Outcome, *, last: bool = True) -> None:
         """Send the outcome, or one page of it, on its way back."""

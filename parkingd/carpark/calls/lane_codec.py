@@ -156,7 +156,8 @@ def _items(inner: FieldType) -> FieldType:
 
 
 def _either(hint: object, types: list[FieldType]) -> FieldType:
-    """A union of scalars. The wire would not show which of two records a map is."""
+    """The conversion for a union of scalars. Records are not supported, because the wire would not
+    show which record a map is."""
     scalars = [it for it in get_args(hint) if it is not NoneType]
     if not set(scalars) <= {bool, int, float, str, bytes}:
         raise TypeError(f"a field of the type {hint} cannot travel between nodes")
@@ -225,9 +226,11 @@ _COMMANDS: Final = {
     VERB_OF_COMMAND[it].name: _record(it, _LEAVES | {str: layout.PROSE, MONOTONIC: _AGE})
     for it in get_args(LaneCommand)
 }
-"""The texts of a command end in events, which hold no codes."""
+"""The conversions of the commands. Their texts travel without codes, because they end up in events,
+which hold none."""
 _OUTCOMES: Final = {
     it.__name__: _record(it, _LEAVES | {str: checked(_read_sentence, _write_sentence)})
     for it in get_args(LaneOutcome)
 }
-"""An outcome can have no monotonic time, because its message does not say when it was sent."""
+"""The conversions of the outcomes. An outcome must contain no monotonic time, because its message
+does not say when it was sent."""

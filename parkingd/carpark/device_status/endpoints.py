@@ -206,7 +206,7 @@ class Endpoints:
 
 
 def _offer(certificate: Certificate | None) -> dict[str, str]:
-    """The values of the remark from which a client proposes to trust this certificate."""
+    """The values from which a client builds its proposal to trust this certificate."""
     if certificate is None:
         return {}
     return {"port": str(certificate.port), "fingerprint": certificate.fingerprint}
@@ -231,7 +231,8 @@ def is_login_refused(fault: BarrierFault | None, detail: str) -> bool:
 
 
 def gate_subject(what: str, gate: int, metadata: LotMetadata) -> str:
-    """The subject of an open fault that ends when the table of this gate changes."""
+    """The key under which `OpenFaults` records a fault of this gate. It changes with the gate's
+    table, which ends the fault."""
     return f"{what} {gate} {metadata.texts.whole().get(f'gates.{gate}', '')}"
 
 

@@ -72,7 +72,8 @@ class ReportExchange:
         self._erasures = 0
         self._current: list[StoredReport] = []
         self._current_for: object = None
-        """The members and the metadata for which `_current` is valid; None after a new report."""
+        """The members and the metadata from which `_current` was computed; None after a new
+        report."""
         self._by_kind: dict[type, object] = {}
         """A cache of `reports`, by type. Every change of `_current` or of its texts clears it."""
 

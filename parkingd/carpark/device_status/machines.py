@@ -31,12 +31,14 @@ HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
 ASKED_MS: Final = 10_000
 """keepalived asks each second. After this long without a request, it counts as stopped."""
 AFTER_ISOLATION_MS: Final = 60_000
-"""How long after the end of `isolate` a node reports it. That outlasts the penalty for flapping."""
+"""For how long after the end of `isolate` a node still reports the isolation. This is longer than
+the penalty for flapping."""
 PROBES_FAILED_MIN: Final = 3
 """A port is blocked after this many failed probes in a row."""
 
 _UNHEARD_HOLDER: Final = ""
-"""The name under which the shared address is probed while no running node holds it."""
+"""The placeholder for a node name under which the shared address is probed, while no running node
+holds it."""
 _NO_KEEPALIVED: Final = KeepalivedAsked("", "no keepalived checks its API")
 _HANDICAPS: Final = frozenset(
     {it for it in WarningKind if it.severity is Severity.CRITICAL}
@@ -56,7 +58,7 @@ class Machines:
         self.checked: MachineChecked | None = None
         """The latest check of this machine."""
         self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
-        """The latest rounds of probes."""
+        """The results of the latest rounds of probes: node -> whether its port has answered."""
         self._failures: dict[str, int] = {}
         """Running node -> the number of failed probes in a row."""
 
@@ -91,8 +93,8 @@ class Machines:
             self._isolation_until_ms = now.mono_ms + remaining_ms + AFTER_ISOLATION_MS
 
     def was_isolated_from(self, node: str, now: Now) -> bool:
-        """Whether `isolate` has lately been used on this node or on that one. The other node can
-        report that only when it is back."""
+        """Whether `isolate` has lately been used on this node or on ``node``. The other node can
+        report its isolation only when it is back."""
         reports = self._exchange.reports(MachineReport, only_running=True)
         has_reported = any(it.node == node and it.state.was_isolated for it in reports)
         return now.mono_ms < self._isolation_until_ms or has_reported
@@ -148,7 +150,8 @@ class Machines:
         return last is not None and last.address.host in (*self.checked.hosts, "127.0.0.1", "::1")
 
     def camera_ports(self) -> dict[str, ApiPort]:
-        """Where cameras reach each node, or would after a failover. Absent nodes are included."""
+        """The address at which cameras reach each node, or would after a failover. Absent nodes are
+        included."""
         cameras = [it for it in self._exchange.reports(CameraState) if it.state.is_configured]
         # No camera reaches a blocked port, so its open fault keeps the address.
         targets = {(it.node, self._faults.get(port_subject(it.node))) for it in cameras}

@@ -74,7 +74,7 @@ class DeviceOverview:
         return CameraList(tuple(row for row in rows if name in (None, row.name)))
 
     def devices(self, now: Now) -> DeviceList:
-        """Each configured device, as each of its nodes sees it."""
+        """List each configured device once for each node that reports on it."""
         reports = (report for reports in self._by_camera() for report in reports)
         cameras = (self._row([it], now) for it in reports if it.state.is_configured)
         tables = self._shared.replica.state.metadata.devices

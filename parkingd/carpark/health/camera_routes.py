@@ -24,8 +24,8 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.reports import CameraState, MachineReport
 
 POSTED_MS: Final = 3_600_000
-"""A node counts as a receiver of a camera if it got a message within this time before the camera's
-last one."""
+"""A node counts as a receiver of a camera if the node's last message from it is at most this much
+older than the camera's last message to any node."""
 
 
 class CameraRoutes:
@@ -65,9 +65,9 @@ class CameraRoutes:
     def blocking_node(
         self, by_node: Mapping[str, NodeReport[CameraState]], running: Mapping[str, MachineReport]
     ) -> str | None:
-        """The node whose blocked port keeps out the camera with these reports. A firewall may block
-        only the machine that probes the port. So the port does not count as blocked if a message of
-        the camera arrived after the failed probes."""
+        """Find the node whose blocked port keeps out the camera with these reports. A firewall may
+        block only the machine that probes the port. So the port does not count as blocked if a
+        message of the camera arrived after the failed probes."""
         accepted_ms = {it: by_node[it].state.accepted_ms for it in running if it in by_node}
         if self.uses_shared_address(by_node):
             nodes = with_role(running, HOLDER)

@@ -31,7 +31,7 @@ _REASONS: Final = {
     "port": "its camera cannot connect",
     "camera": "no plate arrives from its camera",
 }
-"""The value ``cause`` of the warning -> its words."""
+"""The text for each value of the warning's field ``cause``."""
 
 _UNCONFIRMED: Final = "unconfirmed"
 """The relay takes commands and does not respond, so nobody knows whether the barrier opens."""
@@ -41,7 +41,7 @@ _EFFECTS: Final = {
     UNTAGGED: "only cars with a tag get through",
     TAGGED: "no tag opens",
 }
-"""The value ``scope`` of the warning -> its words, the worst first."""
+"""The text for each value of the warning's field ``scope``, the worst first."""
 
 LOOP_CAR_MS: Final = 60_000
 """How long a car that only the loop has seen counts as waiting. A camera may read a car up to half
@@ -51,7 +51,7 @@ of this time before the car reaches the loop."""
 class _Obstacle(NamedTuple):
     cause: str
     warning: NodeWarning
-    """The warning about the part, which has the remedy."""
+    """The warning about the failed part. It contains the remedy."""
     witnesses: tuple[str, ...] = ()
     scope: str = ALL
 
@@ -65,7 +65,7 @@ class _Obstacle(NamedTuple):
 
 
 class LaneCheck:
-    """One pass over all lanes."""
+    """Checks all lanes once, at one moment."""
 
     def __init__(
         self,
@@ -112,7 +112,8 @@ class LaneCheck:
         return not needed <= self._checked.keys()
 
     def down(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
-        """One warning for each lane that the outages and these warnings stop."""
+        """Yield a `LANE_DOWN` warning for each lane that an outage or one of these warnings
+        stops."""
         for gate in self._gates:
             obstacles = list(self._obstacles(gate, warnings))
             if not obstacles:
@@ -134,7 +135,7 @@ class LaneCheck:
             )
 
     def unreliable(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
-        """The warnings for the lanes whose failed openings have added up."""
+        """Warn of each lane whose barrier has failed to open too often."""
         unowned = _find(warnings, WarningKind.GATES_UNOWNED)
         down = {
             Culprit.RELAY: [it for it in self._gates if self._relay_obstacle(it)],
@@ -147,8 +148,9 @@ class LaneCheck:
             yield from self._openings.repeated_failures(gate, self._now)
 
     def _may_be_restart(self, gate: int, obstacle: _Obstacle) -> bool:
-        """Whether a device may just be restarting, while no driver waits. A dead broker hides all
-        drivers, and it restarts within seconds. So at a busy lane, drivers are assumed to wait."""
+        """Whether the obstacle may be only the restart of a device, while no driver waits. No node
+        sees the drivers while the broker is dead, and a broker restarts within seconds. So drivers
+        are assumed to wait if the lane is busy."""
         if not obstacle.warning.may_be_restart or self._openings.has_just_failed(gate):
             return False
         if obstacle.cause == "broker" and self._openings.is_busy(gate, self._now):
@@ -166,8 +168,8 @@ class LaneCheck:
         return readers == {LOOP}
 
     def demote_consequences(self, warnings: Sequence[NodeWarning]) -> Iterator[NodeWarning]:
-        """Return the warnings, with the silence of a camera marked as minor if a fault on its way
-        to the nodes explains it."""
+        """Mark the silence of a camera as minor if a fault between the camera and the nodes
+        explains it. Returns all warnings."""
         places = {name: it for cameras in self._places.values() for name, it in cameras.items()}
         for warning in warnings:
             obstacle = None
@@ -217,7 +219,8 @@ class LaneCheck:
         *,
         does_loop_open: bool,
     ) -> _Obstacle | None:
-        """What keeps drivers from being read, given all readers of one direction of a lane."""
+        """The fault that keeps some drivers from being read, if there is one. ``readers``: all
+        readers of one direction of a lane."""
         failures: dict[str, _Obstacle] = {}
         working = set()
         for name, place in readers.items():

@@ -1,4 +1,5 @@
-"""Joins the checks of the lanes, the machines and the ways between them into one assessment."""
+"""Combines the checks of the lanes, the machines and the network between them into one
+assessment."""
 
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
@@ -34,7 +35,7 @@ class Assessment(NamedTuple):
     warnings: list[NodeWarning]
     """All warnings and notices."""
     is_checking: bool
-    """It is not known yet whether some lane works."""
+    """Whether some lane has not been checked yet."""
     failover: Verdict
 
 
@@ -101,7 +102,7 @@ class SiteHealth:
 
     def _settled(self, mistakes: Sequence[NodeWarning], now: Now) -> list[NodeWarning]:
         """The warnings about a wrong failover setup that have lasted for `SETTLE_MS`. A blocked
-        port need not wait, because it has already failed several probes."""
+        port is reported at once, because it has already failed several probes."""
         before = self._since_ms
         self._since_ms = {it.identity: before.get(it.identity, now.mono_ms) for it in mistakes}
         return [

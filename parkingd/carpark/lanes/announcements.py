@@ -8,8 +8,8 @@ from parkingd.carpark.readings.car_events.idempotency import as_retry
 from parkingd.protocol.wire.messages import Approach
 
 SPREAD_MS: Final = 3_000
-"""How much later than at a member a copy can seem to arrive. The link to the broker notices no
-delay below 2.5 s."""
+"""A node's copy of a message may seem to arrive this much later than a member's copy. The link to
+the broker detects no delay below 2.5 s."""
 
 REMEMBERED_MAX: Final = 1_024
 
@@ -40,7 +40,8 @@ class Announcements:
             del self._by_id[next(iter(self._by_id))]
 
     def match(self, camera: str, copy: Approach) -> Approach | None:
-        """The car that a member has announced for the same message. Each is returned once."""
+        """Find the car that a member has announced for the same message. Each announcement matches
+        once."""
         message = (camera, copy.gate, copy.text, copy.is_entry)
         for known in self._by_id.values():
             car = known.car
@@ -51,7 +52,7 @@ class Announcements:
         return None
 
     def is_used(self, request: bytes) -> bool:
-        """Whether an earlier message has had this id, as happens if clocks differ."""
+        """Whether an earlier message has had this request id. That can happen if clocks differ."""
         return request in self._by_id and self._by_id[request].is_matched
 
     def forget_before(self, since_ms: int) -> None:

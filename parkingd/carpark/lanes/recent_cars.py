@@ -25,7 +25,7 @@ class BarrierVisit:
     """One visit of a car at a barrier."""
 
     confirmed_ms: int | None = None
-    """When the relay last confirmed a pulse for it, by the monotonic clock."""
+    """When the relay last confirmed a pulse for this car, by the monotonic clock."""
 
 
 class RecentCars:
@@ -36,7 +36,7 @@ class RecentCars:
         self._latest = BarrierVisit()
 
     def car_of(self, tags: tuple[bytes, ...], *, is_again: bool) -> BarrierVisit:
-        """The car of a new opening. ``is_again``: it was read before."""
+        """Find or create the car of a new opening. ``is_again``: the car was read before."""
         if is_again and not tags:
             return self._latest
         known = [self._by_tag[it] for it in tags if it in self._by_tag] if is_again else []
@@ -45,7 +45,7 @@ class RecentCars:
         return self._latest
 
     def add_tags(self, car: BarrierVisit, tags: tuple[bytes, ...]) -> None:
-        """Let these tags stand for this car."""
+        """Remember that these tags identify this car."""
         for tag in tags:
             self._by_tag.pop(tag, None)
             self._by_tag[tag] = car

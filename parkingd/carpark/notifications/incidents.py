@@ -50,7 +50,7 @@ _REPLACED_BY: Final = {
     "certificate_expiring": ("certificate_expired",),
     "disk_almost_full": ("data_dir_lost",),
 }
-"""Code -> the warnings that take its place although its fault is not repaired."""
+"""For the code of a warning: the warnings that may replace it while its fault continues."""
 
 
 class Alarm(NamedTuple):
@@ -90,7 +90,8 @@ class Incidents:
         self._quiet: set[str] = set()
         """The keys of this node's warnings that are only displayed, and are not sent."""
         self.active: dict[str, WarningReport] = {}
-        """The warnings that notify and that a running node reports, the worst first."""
+        """The warnings that some running node reports and that cause a notification, the worst
+        first."""
 
     def update(self, warnings: Sequence[NodeWarning], now: Now, *, is_starting: bool) -> None:
         """Publish this node's warnings, and read those of all nodes. ``is_starting``: the power has
@@ -122,7 +123,7 @@ class Incidents:
     def _own_reports(
         self, warnings: Sequence[NodeWarning]
     ) -> dict[str, tuple[WarningReport, NodeWarning]]:
-        """Those of this node's warnings that notify, by key."""
+        """The warnings of this node that cause a notification, by key."""
         shared = self._shared
         own: dict[str, tuple[WarningReport, NodeWarning]] = {}
         self._quiet.clear()
@@ -147,8 +148,8 @@ class Incidents:
         return key in self.active and self._known[key].is_due
 
     def deferred(self, warnings: Sequence[NodeWarning]) -> tuple[NodeWarning, ...]:
-        """Those of these warnings that should call nobody by themselves now: a device may still be
-        restarting, or a lane that is down reports the same fault."""
+        """Select the warnings that should not cause a message of their own now: a device may still
+        be restarting, or the warning about a lane reports the same fault."""
         lanes = [it for it in warnings if it.kind is WarningKind.LANE_DOWN]
         remedies = {it.remedy for it in lanes}
         return tuple(

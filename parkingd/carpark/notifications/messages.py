@@ -57,7 +57,7 @@ _WHY_DENIED: Final[dict[str, str]] = {
     Denial.PERMIT_IN_USE: "another car is using the permit",
     Denial.GROUP_FULL: "the car's group has reached its limit",
 }
-"""`WaitingDriver.reason` -> its words. Any other denial means that no node could decide."""
+"""The text for each `WaitingDriver.reason`. Any other denial means that no node could decide."""
 
 
 def about_driver(driver: WaitingDriver, label: str | None, metadata: LotMetadata) -> MessageTexts:

@@ -26,7 +26,8 @@ META_POWER_CUTS: Final = "power_cuts"
 
 ROUTINE_DAYS: Final = 3
 NEXT_DAY_MS: Final = range(DAY_MS // 2, 5 * DAY_MS)
-"""The times between two starts that count as days in a row. They include a long weekend."""
+"""The range of intervals between two starts that count as consecutive days. It includes a long
+weekend."""
 
 _SAVED: Final = struct.Struct(">qB")
 """The cluster time of the last daily start, and the number of days in a row."""
@@ -54,7 +55,8 @@ class PowerCut:
             self._running.set(self._boot)
 
     def follow(self, channels: Collection[Channel], now: Now) -> bool:
-        """Drop the recipients that need no message. Returns whether one is still to be sent."""
+        """Stop tracking the recipients that need not be told of a power cut. Returns whether some
+        recipient has yet to be told."""
         uptime_ms = now.mono_ms - self._started_ms
         for channel in channels:
             if self.is_unreported(channel):

@@ -43,7 +43,7 @@ class Incident:
 
     @property
     def lasted_ms(self) -> int:
-        """The length of the latest episode."""
+        """The length of the warning's latest occurrence."""
         return self.seen_ms - self.since_ms
 
     @property

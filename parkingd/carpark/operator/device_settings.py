@@ -92,7 +92,7 @@ def _names(devices: Devices) -> set[str]:
 def _set_camera_defaults(
     shared: NodeContext, devices: Devices, now: Now, *, dry_run: bool
 ) -> tuple[str, ...]:
-    """Write the `CAMERA_DEFAULTS` that nobody has set. Returns what the operator is told."""
+    """Write those `CAMERA_DEFAULTS` that nobody has set. Returns the notes for the operator."""
     metadata = shared.replica.state.metadata
     unset = {key: it for key, it in CAMERA_DEFAULTS.items() if metadata.setting_event(key) is None}
     if shared.is_strong or not unset:
@@ -164,7 +164,8 @@ def write_text(shared: NodeContext, name: str, text: str, reason: str, now: Now)
 
 
 def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object]:
-    """The table to store, with the password that it keeps. Raises UsageError."""
+    """Validate one table, and return it as it is stored, with the password that it keeps. Raises
+    UsageError."""
     table: dict[str, object] = json.loads(text)
     devices = devices_of(name, table)
     for gate in devices.used_gates():
@@ -187,7 +188,7 @@ def _checked(name: str, text: str, old: Devices, gates: int) -> dict[str, object
 
 
 def _kept_secret(device: Endpoint, old: Devices) -> str:
-    """The stored password that a device keeps if its new table gives none: that of a device with
+    """The stored password for a device whose new table gives none. It is taken from a device with
     the same login. Raises UsageError."""
     before = next((it for it in old.endpoints() if it.name == device.name), None)
     for it in filter(None, (before, *old.endpoints())):

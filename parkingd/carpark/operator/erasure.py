@@ -48,7 +48,8 @@ MOVED_KEPT: Final = Coded(
 
 
 def with_journal(command: ForgetPlate, lines: Sequence[Occurrence] | None) -> ForgetPlate:
-    """The command with what these journal lines about its plate say, if they could be read."""
+    """Add to the command what the journal says about its plate: the number of lines, and the plates
+    that a `list move` links to it. ``lines`` is None if the journal could not be read."""
     if lines is None:
         return command
     key = normalise_plate(command.plate) or ""
@@ -116,7 +117,7 @@ def _member_instead(name: str, plate: str | None) -> Failure:
 
 
 def _holders_warnings(plates: PlateListState, erased: list[str], now_ms: int) -> list[str]:
-    """The warnings that name the other valid entries of the holders of these listed keys."""
+    """Warn of the other valid entries that the holders of these plates have."""
 
     def others_of(holder: str) -> Iterator[tuple[str, list[Ticket]]]:
         return ((key, it) for key, it in plates.of_holder(holder, now_ms) if key not in erased)

@@ -49,7 +49,8 @@ def _pages(state: LotState, group: str, now_ms: int) -> Iterator[PlateList]:
 
 
 def _page_of_car(state: LotState, key: str, group: str, now_ms: int) -> PlateList:
-    """The keys that may be this car, the deciding one first, and what they mean for it."""
+    """Build the page for one car: the plate keys that may be this car, the deciding one first, and
+    the rights that they give it."""
     views = state.plate_list.views(key)
     standing, entry = decide(views, key, now_ms)
     until_ms, following = next_change(views, key, now_ms) or (None, None)
@@ -59,7 +60,7 @@ def _page_of_car(state: LotState, key: str, group: str, now_ms: int) -> PlateLis
 
 
 def page(state: LotState, views: Iterable[KeyEntries], now_ms: int) -> PlateList:
-    """These keys with their entries."""
+    """Build a page of the response from the entries of these plate keys."""
     rows: list[ListedRow] = []
     terms, holders, entries, bookings = [], [], [], []
     timelines = previous_release.ListedTimelines()
@@ -99,7 +100,8 @@ def plate_entries(views: Sequence[KeyEntries], key: str, now_ms: int) -> tuple[P
 
 
 def _of_group(views: Sequence[KeyEntries], group: str, now_ms: int) -> list[KeyEntries]:
-    """Those with an entry of this group, or with any: a plate may be removed between pages."""
+    """Select the plates that have an entry of this group. Without a group, select those that have
+    any entry, because a plate may be removed between pages."""
     if not group:
         return [it for it in views if it.stored]
     return [
@@ -108,8 +110,9 @@ def _of_group(views: Sequence[KeyEntries], group: str, now_ms: int) -> list[KeyE
 
 
 def _ordered(view: KeyEntries, now_ms: int) -> tuple[Listed, list[Ticket]]:
-    """The entries of a key, with the names of their zones: that of its `Rights`, then the
-    unexpired ones by their start, then the expired ones. The first is also returned as stored."""
+    """Order the entries of a plate for display: the entry that decides its `Rights`, then the
+    unexpired ones by their start, then the expired ones. They get the names of their zones. The
+    first entry is also returned as it is stored."""
     first, ticket = view.applying[0]
     tickets = [ticket]
     if len(view.applying) > 1:
@@ -133,7 +136,8 @@ def _entry_values(entry: Ticket) -> tuple[object, ...]:
 
 
 def _bookings(entries: Sequence[Ticket], now_ms: int) -> Iterator[tuple[object, ...]]:
-    """Each booking, and whether it has all of its remaining time. A timeline may have cut it."""
+    """List each booking, with whether it still has all of its remaining time. In a timeline, other
+    entries may have cut it."""
     parts: dict[BookedPeriod, list[Ticket]] = {}
     for entry in sorted(entries, key=lambda it: it.start):
         if booking := entry.booked:

@@ -110,8 +110,8 @@ class RowImport:
 
 
 def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) -> list[Ticket]:
-    """The entries without those that the rows drop, and with those that they add. Raises
-    ValueError if an entry to drop has been changed, because its successor would stay."""
+    """Apply the rows to a plate's entries: drop some and add others. Raises ValueError if an entry
+    to drop has been changed meanwhile, because the changed entry would stay."""
     dropped = {_shown(it.ticket) for it in rows if it.change == DROP}
     added = [it for it in rows if it.change == ADD]
     listed = {_shown(it) for it in entries}
@@ -132,8 +132,9 @@ def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) 
 
 
 def _successor(row: ListRow, dropped: list[Ticket]) -> Ticket:
-    """The added entry, with what no row can express from the entry that it replaces: the booking,
-    and the terms of a later version. That entry is taken out of ``dropped``."""
+    """Build the entry that a row adds. It inherits from the entry that it replaces what no row can
+    express: the booking, and the terms of a later version. The replaced entry is taken out of
+    ``dropped``."""
     new = row.ticket
     if new.is_denied:
         new = new._replace(block_source=new.block_source or PERSON)
@@ -150,11 +151,11 @@ def _successor(row: ListRow, dropped: list[Ticket]) -> Ticket:
 
 
 def _name(entry: Ticket) -> tuple[object, ...]:
-    """What an edit of an entry usually leaves as it is."""
+    """The fields by which an edited entry is recognised, because an edit seldom changes them."""
     return entry.is_denied, entry.owner, group_key(entry.group), entry.start
 
 
 def _shown(entry: Ticket) -> Ticket:
-    """What `list` shows of an entry, which identifies it in a row."""
+    """Reduce an entry to the fields that `list` shows. A row identifies an entry by those."""
     zone = zone_name(entry.zone)
     return entry._replace(zone=zone, booking=None, block_source=entry.owner, unknown=())

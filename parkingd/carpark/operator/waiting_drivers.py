@@ -42,7 +42,8 @@ def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Cha
 
 
 def wait_ms(shared: NodeContext, command: DismissDriver | PulseGate, now: Now) -> int:
-    """The time of the wait that the command names, or else of the one at its gate; 0 for none."""
+    """When the driver whom the command names began to wait. If it names none, the driver at its
+    gate is meant. 0 if there is none."""
     now_ms = shared.clock.cluster_time_ms(now)
     line = shared.journal.gate_cars().waiting(command.gate, now_ms)
     denied_ms = command.denied_ms or 0

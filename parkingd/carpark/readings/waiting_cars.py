@@ -40,7 +40,7 @@ def may_be_one_car(plate: str, other: str) -> bool:
 
 
 class WaitingCars:
-    """Finds and changes the recorded entry or exit of the car at a gate."""
+    """Finds and changes the recorded entry or exit of the car that is still at a gate."""
 
     def __init__(self, shared: NodeContext, rereads: Rereads) -> None:
         self._shared = shared
@@ -108,8 +108,8 @@ class WaitingCars:
         return self.correct(stay, plate, text, now), (*warnings, WARNING_CORRECTED)
 
     def exit(self, plate: str, gate: int, read: Now, earlier: Earlier) -> Tombstone | None:
-        """The earlier exit of this car, or one that the gate has just recorded for a look-alike or
-        a partner."""
+        """Find the exit that the gate has just recorded for this car, for a similar plate, or for
+        another tag or plate of its holder."""
         other = self._rereads.last_cars.before(gate, read.mono_ms, came=False)
         if earlier.key:
             # The car's earlier reading may have been a second one, after that of its partner.
@@ -158,7 +158,7 @@ class WaitingCars:
         self._shared.replies.when_decided(note)
 
     def withdraw(self, record: Stay | Tombstone, now: Now) -> Dot:
-        """Take an entry or exit back, with its effect on the count."""
+        """Withdraw a recorded entry or exit, and undo its effect on the count."""
         event = legs.withdraw(self._shared, record, now)
         if not isinstance(record, Stay) and record.matched == MATCHED_NONE:
             hand_counts.note_settled(self._shared, legs.id_of(record), now)

@@ -1,4 +1,5 @@
-"""Settles the unmatched exits whose stand-in was not known when they were recorded.
+"""Settles the unmatched exits whose *stand-in* (another tag or plate of the same holder) was not
+known to be inside when they were recorded.
 
 A car enters by tag on one side of a partition, and leaves under its plate on the other. No
 tombstone hides the stay of the tag, so an event must end it: the removal by which an operator
@@ -26,7 +27,8 @@ from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 LATE_MS: Final = 2_000
-"""An entry that arrives sooner than this has not been overtaken by the exit of its car."""
+"""An entry that arrives within this time is not late, so the exit of its car cannot have arrived
+before it."""
 
 CHECKS_MAX: Final = 10
 """The number of exits that one tick checks. A check takes up to 2 ms, and its search for similar
@@ -43,7 +45,8 @@ class LateStandIns:
         self._consensus = consensus
         self._may_mint = may_mint
         self._due: dict[str, HybridTime] | None = {}
-        """Holder -> the time from which its exits need a check; None: all exits do."""
+        """For each holder whose exits need a check: the time of the earliest such exit. None if all
+        exits do."""
         self._unchecked: set[bytes] = set()
         """The request ids of the exits that wait for their check."""
         self._is_submitted = False

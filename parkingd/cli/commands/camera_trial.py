@@ -25,7 +25,7 @@ _SENTENCES: Final = {
     "passed_over": "would record nothing: passed over",
     "not_understood": "would be refused: not understood",
 }
-"""By the verb of a car, or else by the meaning of the message."""
+"""The sentence for each result, by the verb of the car, or else by the meaning of the message."""
 
 
 def show_camera(session: Session) -> int:

@@ -1,4 +1,5 @@
-"""The commands that are not plain: each sends several requests, or has its own exit status."""
+"""The commands that need their own runner: each sends several requests, or has its own exit
+status."""
 
 # ruff: noqa: PLC0415 - only the chosen command is loaded
 
@@ -144,8 +145,8 @@ def _gate(session: Session) -> int:
 
 
 def _weekly(session: Session) -> dict[str, str]:
-    """The arguments for --days and --hours. The zone is sent with its POSIX rule, because the
-    daemon's machine may have no zone files."""
+    """Convert --days and --hours to arguments of the verb. The zone is sent with its POSIX rule,
+    because the daemon's machine may have no zone files."""
     given = session.args
     if given.days is None and given.hours is None:
         return {}
@@ -158,7 +159,7 @@ def _replace(session: Session) -> dict[str, bool]:
 
 
 def _end(session: Session) -> dict[str, int]:
-    """The argument for --for or --until."""
+    """Convert --for or --until to an argument of the verb."""
     length, until = getattr(session.args, "for"), session.args.until
     if length is None:
         return {} if until is None else {"until_ms": parse_next("--until", until, wall_ms())}

@@ -56,7 +56,8 @@ def run_export(session: Session) -> int:
 
 
 def _json_lines(page: ReplyPage) -> Iterator[str]:
-    """A JSON line for each item. An event has the envelope, as in ``watch``; a car has not."""
+    """Format each item as a JSON line. An event has the envelope, as in ``watch``; a car has
+    none."""
     shared = {"api": API, "kind": "Event", "node": page.node, "at": rfc3339(page.at_ms)}
     for item in items_of(page):
         row = shared | item if page.kind == "EventList" else vehicle_row(item)

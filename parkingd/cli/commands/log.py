@@ -43,7 +43,7 @@ class _Coverage:
         self._is_copying = False
 
     def take_own(self, page: JournalPage) -> None:
-        """Take a page of the node's own journal."""
+        """Note what a page of the node's own journal covers."""
         if page.known_since:
             self._known_since = page.known_since
             self._hint = "if this node has joined later, `log --shared` has earlier events"
@@ -54,7 +54,8 @@ class _Coverage:
         args: dict[str, Any],
         take_items: Callable[[list[Document]], None] | None = None,
     ) -> Document:
-        """Read a page of the combined journal, which reaches back at least as far as the own."""
+        """Read a page of the combined journal, which reaches back at least as far as the node's own
+        journal."""
         page = self._session.call_batch(verb, args, take_items)
         self._known_since, self._hint = page.get("known_since"), ""
         self._is_copying |= page.get("is_copying", False)

@@ -112,9 +112,9 @@ class Phrases(NamedTuple):
     row: str
     """The noun for one row."""
     nothing_done: str
-    """What a dry run left unchanged."""
+    """The words that say what a dry run has left unchanged."""
     again: str
-    """What happens to rows that are imported again."""
+    """The words that say what happens to rows that are imported again."""
 
 
 def summarise(

@@ -43,7 +43,7 @@ BEGINS_AT_S: Final = 8 * 3_600
 """The second of the day at which the replay starts. There is little traffic before it."""
 
 BEGINS_AT_HOUR: Final = 9
-"""`BEGINS_AT_S` as the local hour of the recorded car parks. Their files are in UTC."""
+"""`BEGINS_AT_S` as an hour in the local time of the recorded car parks, whose files are in UTC."""
 
 DAY_S: Final = 86_400
 
@@ -260,7 +260,8 @@ def past_of(steps: Iterable[DayStep], today: Iterable[DayStep]) -> list[PastMove
 
 
 def morning_zone(now_ms: int) -> str:
-    """The time zone in which it is now `BEGINS_AT_HOUR`, so that the curve has its peak by day."""
+    """Choose a time zone in which it is now `BEGINS_AT_HOUR`, so that the replayed day has its peak
+    in daytime."""
     hours_west = (now_ms // 3_600_000 - BEGINS_AT_HOUR + 12) % 24 - 12
     return f"Etc/GMT{hours_west:+} <{-hours_west:+03}>{hours_west}"
 

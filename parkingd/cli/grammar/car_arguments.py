@@ -1,4 +1,4 @@
-"""What the commands that record, find and correct a car add to the arguments of their verbs."""
+"""The arguments that the commands about one car have in addition to those of their verbs."""
 
 import argparse
 import re

@@ -72,7 +72,7 @@ class CommandHelp(NamedTuple):
     rows: tuple[Row, ...] = ()
     """The arguments of ``verb`` that the command has."""
     optional: tuple[str, ...] = ()
-    """Those of its positionals that may be left out."""
+    """The positionals of ``verb`` that the command line may leave out."""
 
 
 def derived(
@@ -85,8 +85,9 @@ def derived(
     usage: str = "",
     summary: str = "",
 ) -> CommandHelp:
-    """The command that sends this verb. The keywords are its exceptions: the arguments of the verb
-    that it ``omits``, those that it ``adds``, and the ``usage`` and ``summary`` that then fit."""
+    """Derive the command that sends this verb. The keywords describe how it differs from the verb:
+    the arguments that it ``omits`` and ``adds``, and the ``usage`` and ``summary`` that then
+    fit."""
     rows = rows_of(verb, omits)
     _, takes_key, _ = VERB_ROWS[verb]
     return CommandHelp(
@@ -103,7 +104,7 @@ def derived(
 
 
 def _at_lane(verb: str, *examples: str, summary: str = "") -> CommandHelp:
-    """A command that a camera's script runs. Flags can take the place of PLATE and GATE."""
+    """Derive a command that a camera's script runs. Flags can take the place of PLATE and GATE."""
     return derived(
         verb,
         *examples,

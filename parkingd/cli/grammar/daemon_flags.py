@@ -101,8 +101,8 @@ def parse_flags(arguments: Sequence[str]) -> argparse.Namespace:
 
 
 def start_flags(arguments: Sequence[str]) -> dict[str, str] | None:
-    """The flags with a value, by key, even if `parse_flags` rejects the command line. None if the
-    command line does not ask for a start."""
+    """Extract the flags that have a value, by key, even if `parse_flags` rejects the command line.
+    None if the command line does not ask for a start."""
     if not {"-h", *dict(_ACTION_FLAGS)}.isdisjoint(arguments):
         return None
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)

@@ -88,7 +88,7 @@ _EXTRA_WORDS: Final = {
     "set correct remove forget": "put a value with spaces in quotes: 'North 1'",
     "vehicles": f"`{PROGRAM} where PLATE` finds one car",
 }
-"""Commands -> the hint for a word too many."""
+"""For each command: the hint for a superfluous word."""
 
 _WORD_SLIPS: Final = (
     (r"\A[-\u2013\u2014]*[\u2013\u2014]-*", "--"),  # A word processor has changed the dashes.

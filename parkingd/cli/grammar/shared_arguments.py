@@ -8,7 +8,7 @@ type AddArguments = Callable[[argparse.ArgumentParser], object]
 
 
 def add_nothing(parser: argparse.ArgumentParser) -> None:
-    """For a command without arguments of its own."""
+    """Add no arguments, for a command that has none of its own."""
 
 
 def argument(name: str, **options: Any) -> AddArguments:
@@ -22,11 +22,11 @@ def all_of(*parts: AddArguments) -> AddArguments:
 
 
 def check_nothing(command: str, given: argparse.Namespace) -> None:
-    """For a command that needs no validation beyond its parser."""
+    """Check nothing, for a command that needs no validation beyond its parser."""
 
 
 def add_region(parser: argparse.ArgumentParser) -> None:
-    """The region of a plate."""
+    """Add the flag for the region of a plate."""
     parser.add_argument(
         "--region",
         metavar="NAME",

@@ -26,7 +26,7 @@ _FORMS: Final[dict[str, tuple[dict[str, Any], str]]] = {
         " car park's time",
     ),
 }
-"""The form of a value -> its options for argparse, and what the help says about its syntax. An
+"""For each form of a value: its options for argparse, and what the help says about its syntax. An
 argument of any other form needs a declaration by hand."""
 
 

@@ -43,8 +43,8 @@ _PIPED: Final = "--request-from-stdin"
 _VARIABLES: Final = ("PARKINGD_", "XDG_STATE_HOME", "HOME")
 _AGAIN: Final = "correct that, and run the command again"
 _UNCONFIRMED: Final = 75
-"""The status by which the process of root asks its caller for a confirmation. It cannot ask the
-person itself, because its standard input has the request."""
+"""The exit status with which the process that runs as root asks its caller for a confirmation. It
+cannot ask the person itself, because its standard input carries the request."""
 _DRY_RUN: Final = "Run the checks, print the steps, and change nothing."
 
 

@@ -47,7 +47,7 @@ class Uninstallation:
     def __init__(self, *, purge: bool) -> None:
         self._purge = purge
         self._name = stored_name(DATA) or _name_without_identity()
-        """None: this machine has no data to lose."""
+        """The name of the node on this machine; None if the machine has no data to lose."""
         self._peers = _ask_for_peers()
         self.notes: list[str] = []
 
@@ -121,8 +121,9 @@ def _is_record_copied(park: CarPark) -> bool:
 
 
 def _name_without_identity() -> str | None:
-    """The name to ask for if the identity file is missing or damaged: the one in the settings, or
-    else that of the service. None if the folders of the data and the settings are empty."""
+    """The name that the operator must confirm if the identity file is missing or damaged: the one
+    in the settings, or else that of the service. None if the folders of the data and the settings
+    are empty."""
     if not any(it.is_dir() and any(it.iterdir()) for it in (DATA, ETC)):
         return None
     with contextlib.suppress(ConfigError, OSError, ValueError):

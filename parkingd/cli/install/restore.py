@@ -53,13 +53,14 @@ class Restore:
             raise refusal(file, "the name of its node is unreadable", "give --name")
         defaults: Flags = {} if known is None else {"cluster": known.cluster, "name": known.name}
         self.flags = defaults | flags
-        """The caller's flags, with this machine's node, or else that of the backup."""
+        """The caller's flags, completed with the name of this machine's node, or else of the
+        backup's node."""
         self._node: Owner
         self._replaced: replacement.Replaced
 
     @property
     def folder(self) -> Path:
-        """A data directory that has only the checked copy of the backup, until `step`."""
+        """A data directory that contains only the checked copy of the backup, until `step` runs."""
         return self._backup.copy.parent
 
     def check_fit(self, config: Config) -> None:

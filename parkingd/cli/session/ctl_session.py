@@ -165,7 +165,7 @@ class Session:
         self.request_id: bytes | None = None
         """The request id of the change in progress."""
         self.may_have = may_have(command)
-        """The message that a change without a response may still have taken effect."""
+        """The message that warns that a change may have taken effect although no response came."""
 
     @property
     def socket(self) -> Path | None:
@@ -211,8 +211,8 @@ class Session:
         return found.endpoint
 
     def _must_name(self, choice: NodeChoice) -> bool:
-        """Whether to say which node was chosen: its response may differ from that of another node,
-        or a person sees it record a change."""
+        """Whether to tell the user which node was chosen. That matters if its response may differ
+        from another node's, or if a person sees it record a change."""
         if self.wants_json or self.command == "top":  # Their output has the name.
             return False
         is_watched_change = COMMANDS[self.command].changes and self.err.isatty()
@@ -225,7 +225,7 @@ class Session:
             self._client = None
 
     def move_on(self) -> None:
-        """If the daemon was chosen among several, let the next connection go to the next one."""
+        """Let the next connection go to another daemon, if this one was chosen among several."""
         if self.choice:
             self.choice = self.choice.next()
             self.endpoint = self.choice.daemon.socket
@@ -282,7 +282,8 @@ class Session:
         args: dict[str, Any],
         take_items: Callable[[list[Document]], None] | None = None,
     ) -> Document:
-        """Like `call`, with a timeout of its own: for work whose size has no limit."""
+        """Send a request like `call`, but with a timeout of its own. This is for work whose size
+        has no limit."""
         self._until_s = None
         return self.call(verb, args, take_items)
 

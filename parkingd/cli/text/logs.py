@@ -64,7 +64,8 @@ class RateLimit:
         """Key -> when a record last passed, and how many were suppressed since; oldest first."""
 
     def suppressed(self, key: str) -> int | None:
-        """None if this record must be suppressed; otherwise the number suppressed before it."""
+        """Count a record with this key. Returns None if it must be suppressed, and otherwise the
+        number of records that were suppressed before it."""
         now_s = self._clock_s()
         passed_s, dropped = self._keys.get(key, (float("-inf"), 0))
         if now_s - passed_s < self._interval_s:

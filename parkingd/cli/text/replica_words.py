@@ -17,7 +17,8 @@ FRESH_S: Final = 0.1
 """A report that is younger than this is shown as "now"."""
 
 LAST_KNOWN_S: Final = 0.5
-"""An older report is not a response to this request, which waits 0.25 s for the members."""
+"""A report that is older than this cannot be a response to this request, which waits 0.25 s for the
+members."""
 
 CUT_OFF: Final = "cut off"
 """The dashboard's state for a member that responds on its own socket, but not to the watched
@@ -35,11 +36,13 @@ NAMED_MAX: Final = 2
 NOTHING_RECEIVED: Final = "no events yet"
 
 CORNER: Final = "EVENTS AT"
-"""The heading above the names of the nodes. It reads on into those of the origins."""
+"""The heading above the names of the nodes. It forms one phrase with the headings of the
+origins."""
 
 OTHER_ORIGINS: Final = "(others)"
 ALL_ORIGINS: Final = "(all)"
-"""The origins that stand for a sum in a narrow table. They are not valid names."""
+"""The headings of the columns that sum up several origins in a narrow table. No node can have these
+names."""
 
 _SUMS: Final = {OLD_IDS: "old ids", OTHER_ORIGINS: "others", ALL_ORIGINS: "all"}
 
@@ -47,7 +50,8 @@ NAME_WIDTH_MAX: Final = 20
 """A longer name loses its middle, so that a table of 80 columns has room for one origin."""
 
 _LACKING: Final = re.compile(r"(?:(?<= lacks )|(?<= lack ))\d+")
-"""A number of missing events in a headline. Only the first gets its noun, to save room."""
+"""Matches a number of missing events in a headline. Only the first one keeps its noun, to save
+room."""
 
 _PATHS: Final = {
     "push": "push",
@@ -96,7 +100,7 @@ def stopped_names(replicas: ReplicaList) -> list[str]:
 
 
 def _agreement(rows: Sequence[Replica]) -> list[str]:
-    """The sentence for nodes without trouble; none for a single node."""
+    """The sentence that says that these healthy nodes agree; there is none for a single node."""
     if len(rows) < 2:
         return []
     checksums = {row.root for row in rows}

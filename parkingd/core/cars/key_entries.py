@@ -1,4 +1,4 @@
-"""The stored entries of one plate key, as they apply.
+"""The stored entries of one plate key, and the dates at which each applies.
 
 Invariant: a decision reads only the entries whose dates include its time. So it is as fast for a
 plate with hundreds of bookings as for a plate with one.
@@ -26,7 +26,7 @@ def listed_by(event: Event) -> Listed | None:
 
 
 def ticket_of(entry: Listed) -> Ticket:
-    """The content of this entry, which does not tell whether the entry is part of a timeline."""
+    """The content of this entry. It does not show whether the entry is part of a timeline."""
     ticket = Ticket(is_denied(entry), entry.until, entry.group, entry.reason, *entry.terms)
     source = ticket.block_source
     if source and not ticket.is_denied:
@@ -52,7 +52,7 @@ def is_over(entry: Listed, now_ms: int) -> bool:
 
 
 def recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
-    """Of two entries, the one with the greater value was written later."""
+    """A sort key by which an entry that was written later is greater."""
     return entry.time, entry.origin, entry.seq
 
 
@@ -71,8 +71,9 @@ class Stretch(NamedTuple):
     since_ms: int
     until_ms: int
     entries: tuple[Listed, ...]
-    """The entries whose dates include this time, by `precedence`. If no ticket is among them, the
-    next or else the last ticket follows, to explain a denial; without one, such a block."""
+    """The entries whose dates include this stretch, by `precedence`. If none is a ticket, one more
+    entry follows to explain a denial: the next ticket, or else the last one, or else such a
+    block."""
 
 
 class KeyEntries:
@@ -85,7 +86,8 @@ class KeyEntries:
         self.stored = sorted(stored, key=recency, reverse=True)
         """The entries as they are stored, the latest first."""
         self.applying = [(it, ticket_of(it)) for it in self.stored]
-        """Each entry that applies at some time, with those dates, and its content."""
+        """The entries that apply at some time, each cut to those dates, and each with its
+        content."""
         if len(self.stored) > 1:
             self._read_timeline()
             self.applying.sort(key=lambda it: precedence(it[1]))

@@ -31,8 +31,8 @@ def matches_of(plates: PlateListState, reading: str, setting: str) -> list[str]:
 
 
 def similar_blocked(plates: PlateListState, reading: str, now_ms: int) -> list[str]:
-    """The blocked plates that a reading is like, whatever the setting, the most similar first. A
-    reading whose own entry is in effect is no misreading, and is like none."""
+    """The blocked plates that resemble a reading, whatever the setting, the most similar first. If
+    the reading's own entry is in effect, it is no misreading, and the result is empty."""
     if is_unreadable(reading) or rights_of(plates, reading, now_ms).in_effect:
         return []
     similar = plates.similar_plates(reading, only_denied=True)

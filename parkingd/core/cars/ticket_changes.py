@@ -37,9 +37,9 @@ class Row(NamedTuple):
     omitted: Collection[str] = ()
     """The fields that it does not mention."""
     merges: bool = False
-    """Whether it also names the tickets that have expired or not begun."""
+    """Whether the row also matches the tickets that have expired or not begun."""
     regroups: bool = False
-    """Whether its group is a new value, if the plate has no entry of that group."""
+    """Whether the row moves a ticket to its group, if the plate has no entry of that group."""
 
     def gives(self, field: str) -> bool:
         """Whether the row mentions this field of `Ticket`."""
@@ -111,8 +111,9 @@ def without_others(edit: Edit, row: Row) -> Edit:
 
 
 def starting_at(entries: Sequence[Ticket], start_ms: int, now_ms: int) -> list[Ticket]:
-    """The entries that this start names: those that begin then, or else, for a past time, those
-    that have begun. They are either blocks, or tickets of one group."""
+    """Find the entries that a request with this start means: those that begin at that time, or
+    else, for a past time, those that have begun. They are either blocks, or tickets of one
+    group."""
     named = [it for it in entries if it.start == start_ms]
     if not named and start_ms <= now_ms:
         running = [it for it in entries if it.includes(now_ms)]
@@ -125,7 +126,8 @@ def starting_at(entries: Sequence[Ticket], start_ms: int, now_ms: int) -> list[T
 
 
 def cancelled(entries: Sequence[Ticket], group: str, starts: Collection[int]) -> list[Ticket]:
-    """The entries without the group's tickets that asked for one of these starts."""
+    """Remove the group's bookings that have asked for one of these starts. Returns the other
+    entries."""
     return [
         it
         for it in entries
@@ -143,8 +145,8 @@ def as_booking(ticket: Ticket) -> Ticket:
 def imported(
     entries: Sequence[Ticket], rows: Sequence[Row], now_ms: int, replaced: str | None = None
 ) -> list[Ticket]:
-    """The entries after the rows that a file has for this plate. No two rows name one ticket.
-    ``replaced``: the group whose tickets go if no row names them."""
+    """Apply a file's rows for this plate, and return the new entries. No two rows match the same
+    ticket. The tickets of the group ``replaced`` are removed unless a row matches them."""
     blocks = [it for it in entries if it.is_denied]
     free = [it for it in entries if not it.is_denied]
     """The tickets that no row has named yet."""
@@ -198,15 +200,16 @@ def merged(old: Ticket, row: Row) -> Ticket:
 
 
 def checked(entry: Ticket) -> Ticket:
-    """The entry, without a time zone unless it has days or hours. Refuses one that has no time."""
+    """Validate an entry, and drop its time zone unless it has days or hours. An entry that covers
+    no time is refused."""
     if entry.from_ms and entry.start >= entry.end:
         raise ValueError(NEVER_VALID)
     return entry if entry.days or entry.hours else entry._replace(zone="")
 
 
 def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
-    """The entries among which the row chooses: those of its kind and group, with the one that
-    decides at the row's start first. A row reaches a booking only by naming its group, and an
+    """The entries that the row may match: those of its kind and group, beginning with the one that
+    decides at the row's start. A row matches a booking only if it names the booking's group, and an
     expired ticket only if the group has no other."""
     new = row.ticket
     kind = [it for it in entries if it.is_denied == new.is_denied and it.owner == PERSON]
@@ -219,21 +222,22 @@ def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
 
 
 def _deciding_first(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
-    """The entries by `precedence`, with those first whose dates include the row's start."""
+    """Sort the entries by `precedence`, but put first those whose dates include the row's start."""
     at_ms = max(row.ticket.start, now_ms)
     return sorted(entries, key=lambda it: (not it.includes(at_ms), precedence(it)))
 
 
 def _names(row: Row, entry: Ticket, now_ms: int) -> bool:
-    """Whether the row's start, or the lack of one, names this entry of its `_pool`."""
+    """Whether the row matches this entry of its `_pool`, by its start or by having none."""
     if row.ticket.start:
         return entry.start == row.ticket.start
     return entry.includes(now_ms) or (row.merges and not entry.is_denied)
 
 
 def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
-    """A file that gives starts names one ticket with each row. Within the row's group all past
-    starts are alike, because a billing program moves the start with each payment."""
+    """Find the entries that a row of a file matches. If the file gives starts, each row matches one
+    ticket. Within the row's group all past starts count as equal, because a billing program moves
+    the start with each payment."""
     new = row.ticket
     named = [it for it in pool if _names(row, it, now_ms)]
     if not row.gives("from_ms"):
@@ -248,8 +252,9 @@ def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket
 
 
 def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Edit:
-    """Apply the row to the named entries. An end applies to the group of the first of them. It
-    shortens the tickets that outlast it, and otherwise extends the last one that begins earlier."""
+    """Apply the row to the entries that it matches. A new end applies to the group of the first of
+    them: it shortens the tickets that end later, and otherwise extends the last ticket that begins
+    before it."""
     kept = [it for it in entries if it not in named]
     if not row.gives("until_ms"):
         return Edit(kept, [merged(it, row) for it in named])
@@ -272,8 +277,8 @@ def _cuts_two_groups(named: Sequence[Ticket], row: Row, now_ms: int) -> bool:
 
 
 def _with_kept_dates(row: Row, pool: Sequence[Ticket]) -> Row:
-    """A row that merges takes the dates that it omits from the first ticket of its pool. So new
-    terms from some day on do not make a ticket endless."""
+    """Fill in the dates that a merging row omits from the first ticket of its pool. So a row that
+    only gives new terms from some day on does not make a ticket endless."""
     if not row.merges or not pool or row.ticket.is_denied:
         return row
     dates = {it: getattr(pool[0], it) for it in _DATES if not row.gives(it)}
@@ -281,7 +286,8 @@ def _with_kept_dates(row: Row, pool: Sequence[Ticket]) -> Row:
 
 
 def _renewals(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket]:
-    """Those of the later tickets that continue one of these without a gap, on the same terms."""
+    """Select the ``later`` tickets that continue one of ``tickets`` without a gap, on the same
+    terms."""
     chain = list(tickets)
     for ticket in sorted(later, key=attrgetter("start")):
         dates = ticket.start, ticket.end
@@ -291,8 +297,9 @@ def _renewals(tickets: Sequence[Ticket], later: Sequence[Ticket]) -> list[Ticket
 
 
 def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row, now_ms: int) -> Ticket:
-    """A new ticket takes the omitted fields, except the dates, from the first of the pool. A new
-    block takes only the holder and the group of the plate's ticket."""
+    """Build the entry for a row that matches none. A new ticket takes the omitted fields, except
+    the dates, from the first ticket of the pool. A new block takes only the holder and the group of
+    the plate's ticket."""
     if row.ticket.is_denied:
         tickets = _deciding_first([it for it in entries if not it.is_denied], row, now_ms)
         ticket = tickets[0] if tickets else Ticket()
@@ -303,13 +310,15 @@ def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row, now_
 
 
 def _no_dates(row: Row) -> tuple[str, ...]:
-    """The omitted fields of a row for which an omitted date means that there is none."""
+    """The fields that the row omits, without the dates. For this row, an omitted date means that
+    there is none."""
     return tuple(it for it in row.omitted if it not in _DATES)
 
 
 def _repeated(tickets: Sequence[Ticket], row: Row, now_ms: int) -> Ticket | None:
-    """A ticket that has all the values of this row. A row without dates stands for the whole
-    ticket of its holder, which a booking of another group or an earlier ticket is not."""
+    """Find a ticket that already has all the values of this row. A row without dates means the
+    holder's whole ticket, so neither a booking of another group nor an earlier ticket matches
+    it."""
     has_dates = any(map(row.gives, _DATES)) and row.gives("group")
     pool = tickets if has_dates else _pool(tickets, row, now_ms)
     if not row.merges and not row.gives("from_ms"):

@@ -65,8 +65,8 @@ class AnonymousExits:
         self.before_count = VisitStack(visitors[:earlier_visitors], exits[:earlier_exits])
         self.after_count = VisitStack(visitors[earlier_visitors:], exits[earlier_exits:])
         self._plateless_exits: list[HybridTime] = []
-        """The times of the exits that are assigned to the cars without a plate of the count by
-        hand. They are the first free exits after that count."""
+        """The times of the exits that are assigned to cars which a count by hand has found without
+        a plate. They are the first unassigned exits after that count."""
         self.known_departures = self._departures(history.finished) + self._departures(replaced)
         """The number of cars of the count by hand that have left under a plate; read only."""
 

@@ -45,7 +45,8 @@ _CLOCK: Final = re.compile(r"([0-9]{1,2})(?:[:.]([0-5][0-9]))?")
 
 
 class BookedPeriod(NamedTuple):
-    """The group and the wall milliseconds that a booking asked for. Its start names the booking."""
+    """The group and the period, in wall milliseconds, that a booking asked for. The start
+    identifies the booking."""
 
     group: str
     from_ms: int
@@ -66,7 +67,7 @@ class Terms(NamedTuple):
     permit: str = ""
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
-    """Whose ticket it is. No rule depends on it."""
+    """The person who holds the ticket. No rule depends on it."""
     booking: BookedPeriod | None = None
     """What the entry asked for, if it is a booking. Read it through `Ticket.booked`."""
     block_source: str = ""
@@ -115,7 +116,7 @@ def holder_key(holder: str) -> str:
 
 
 class Phase(NamedTuple):
-    """A period of wall milliseconds during all of which an entry applies, or does not apply."""
+    """A period in wall milliseconds during which an entry applies throughout, or not at all."""
 
     applies: bool
     since_ms: int

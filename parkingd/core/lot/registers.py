@@ -165,11 +165,12 @@ RULES: Final = {rule.key: rule for rule in (
 )}  # fmt: skip
 
 CAMERA_DEFAULTS: Final = {COUNT: LIKELY, POLICY: FORGIVING}
-"""What a lot sets when it gets its first camera, because cameras misread and miss cars."""
+"""The settings that a lot writes when it gets its first camera, because cameras misread and miss
+cars."""
 
 GUARD_REASON: Final = "restated for version 0.5.0"
 """The reason of a stored write that changes no setting. Versions 0.6.0 to 0.8.0 have made such
-writes to keep their predecessors from the gates. The journal omits them."""
+writes so that older versions serve no gate. The journal omits them."""
 
 AUTO: Final = "auto"
 OPEN: Final = "open"
@@ -315,8 +316,8 @@ def named_gate_of(key: str) -> int | None:
 
 
 def pulse_key(gate: int) -> str:
-    """The register that `gate pulse` writes, for its journal line and its request id. Its value is
-    the time of the wait that the pulse is for, as text, or else 1."""
+    """The register that `gate pulse` writes, so that the pulse has a journal line and a request id.
+    Its value is the time at which the driver began to wait, as text, or 1 if nobody waits."""
     return f"pulse{gate}"
 
 

@@ -28,9 +28,10 @@ class Erasures:
     def __init__(self, stays: Stays, plate_list: PlateListState, metadata: LotMetadata) -> None:
         self._stays, self._plate_list, self._metadata = stays, plate_list, metadata
         self._capped: dict[str, Event] = {}
-        """Erased key -> its register, if that was later than the local clock."""
+        """The erasures whose registers are later than the local clock, by erased key."""
         self._awaited: set[str] = set()
-        """The erased keys of changes to the list that arrived before their registers."""
+        """The erased keys that occur in changes of the list, and whose registers have not arrived
+        yet."""
 
     def apply(self, events: Iterable[Event], now: HybridTime) -> None:
         """Erase the plates that these events mark as erased. Other events have no effect."""

@@ -39,8 +39,8 @@ class MisreadCars:
         self._pairs: list[tuple[ExitWithoutStay, tuple[HybridTime, str]]] = []
 
     def find(self, queued: Sequence[QueuedCar], readable: Sequence[ExitWithoutStay]) -> set[str]:
-        """The plates of these cars that have left. In time order, each exit takes the oldest
-        earlier car that it resembles, and that no other exit has taken."""
+        """Find the plates of those cars that have left under a misreading. In time order, each exit
+        takes the oldest earlier car that it resembles, and that no other exit has taken."""
         cars = {(it.came, it.plate) for it in queued} if readable else set()
         exits = set(readable[::-1][: PAIRS_MAX // max(1, len(cars))])
         new = chain(

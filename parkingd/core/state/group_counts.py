@@ -59,7 +59,7 @@ class GroupCounts:
         self._metadata = metadata
         self._spaces = GroupSpaces({}, {}, {})
         self._groups_changed = 0
-        """`LotMetadata.groups_changed` when `_spaces` was made."""
+        """The value of `LotMetadata.groups_changed` from which `_spaces` was computed."""
         self._counted: dict[str, tuple[str, int]] = {}
         """Slot key -> (group key, cars), for the slots that count for a group."""
         self._queued: dict[str, QueuedCar] = {}
@@ -77,7 +77,7 @@ class GroupCounts:
         self._valid_from_ms = 0
         """The latest beginning or end of an entry that the counts include."""
         self._is_estimate = False
-        """Whether the counts were last complete under `count likely`."""
+        """Whether the lot had the setting `count likely` when the counts were last complete."""
         self.is_behind = False
         """Whether marked slots are waiting for `catch_up`; read only."""
 
@@ -245,8 +245,8 @@ class GroupCounts:
             self._queues[key] = queue
 
     def _count_permit(self, queue: CarQueue, *, is_added: bool) -> None:
-        """Add or remove what a permit takes from groups. Its first car counts towards the limit,
-        and its first car with an entry in effect towards the reserved spaces."""
+        """Add or remove the places that a shared permit takes in its groups. Its first car counts
+        towards the limit, and its first car with an entry in effect towards the reserved spaces."""
         if first := next(iter(queue.cars), None):
             self._update_queues(first, first.quotas[1:], is_added=is_added)
         if valid := next((car for car in queue.cars if car.group is not None), None):

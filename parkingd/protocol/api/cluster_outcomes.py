@@ -11,7 +11,7 @@ class Majority:
     """The quorum of the admission mode `strong`, as this node sees it."""
 
     heard: bool
-    """False: requests about cars are refused, except exits."""
+    """Whether the quorum responds. If not, requests about cars are refused, except exits."""
     round_ms: int | None
     """The duration of the last round trip to the quorum; None: there was none yet."""
     behind: int

@@ -211,7 +211,7 @@ class DeviceContact(NamedTuple):
     clock_offset_ms: int | None = None
     """How far the device's clock is ahead."""
     ignored: str = ""
-    """The key of `device_refusals.IGNORED`, if the message was passed over."""
+    """Why the message was ignored, as a key of `device_refusals.IGNORED`; empty if it was not."""
     target: str = ""
     """The address of this machine at which the message arrived; empty for MQTT."""
     is_direct: bool = False

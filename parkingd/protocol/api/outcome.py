@@ -17,8 +17,8 @@ class Outcome:
         return False
 
     def with_disk_warning(self, warning: str) -> Self:
-        """This answer to a read, with a warning that its data may not be on disk. Only some answers
-        show that warning."""
+        """Add the warning that the data of this read may not be on disk. Only some kinds of answer
+        can show it."""
         return self
 
 
@@ -29,7 +29,7 @@ class RecordedOutcome(Outcome):
 
     @property
     def is_recorded(self) -> bool:
-        """See `Outcome`."""
+        """Always True, because this outcome has an event."""
         return True
 
 

@@ -20,7 +20,7 @@ from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.values.lines import Occurrence
 
 REMEMBERED_MAX: Final = 4_096
-"""The bound of each collection. A node has no more requests in progress than this."""
+"""The maximum size of each collection here. A node has no more requests in progress than this."""
 
 
 class OwnLines:

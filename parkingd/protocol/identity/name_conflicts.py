@@ -74,7 +74,8 @@ class NameConflicts:
         """(name, incarnation) of each process that was refused here -> when that first and last
         happened."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
-        """The nodes that are known to run beside the holder of their name, and as of when."""
+        """The nodes that are known to run at the same time as the holder of their name, and when
+        each was last seen."""
         self.is_welcomed = False
         """A member has accepted a hello from this node, so it is no longer a newcomer."""
         self.defeat: Defeat | None = None

@@ -32,7 +32,7 @@ class Published(NamedTuple):
 
     seq: int
     vector: Mapping[ReplicaId, int]
-    """Every line of these events has a number up to ``seq``."""
+    """The events whose lines, if they have any, have a number up to ``seq``."""
     released: Container[ReplicaId]
     """The replicas that record no further events. A checkpoint omits them, to stay short."""
     time_ms: int
@@ -44,7 +44,8 @@ class Unseen(NamedTuple):
 
     vector: Mapping[ReplicaId, int]
     since_ms: int
-    """Applies to the lines without an event of a replica in ``vector``."""
+    """The time from which a line is selected, if ``vector`` does not cover the replica of its
+    event."""
 
     def has(self, replica: ReplicaId | None, event: int | None, at_ms: int) -> bool:
         """Whether the line with this dot and time is selected."""

@@ -54,8 +54,9 @@ GATES_MAX: Final = registers.GATES_MAX
 EPOCH_SEEN_MAX: Final = 2**48
 """The highest epoch that a barrier may report."""
 EPOCH_UNKNOWN_MAX: Final = 2**47
-"""The highest reported epoch that a node outbids if it knows no such claim. The epochs of the wire
-format end at 2**48 - 1, which leaves one claim a second for four million years."""
+"""The highest epoch that a node will outbid on a barrier's word alone, without knowing such a
+claim. The epochs of the wire format end at 2**48 - 1, which leaves one claim a second for four
+million years."""
 SPACES_MAX: Final = registers.SPACES_MAX
 
 REPLICAS_MAX: Final = 4_096
@@ -89,7 +90,8 @@ SUSPICIONS_MAX: Final = 200
 SIGHTINGS_MAX: Final = 32
 """The most sightings of suspects that one heartbeat reports."""
 BEATS_EVERY_MAX: Final = 12
-"""In a large cluster a node publishes at least one in this many heartbeats, which is one in 3 s."""
+"""In a large cluster, a node publishes at least one of this many heartbeats. That is one every 3
+s."""
 WATCHERS_MAX: Final = 8
 """Members that one heartbeat names as watchers of its sender."""
 DISPUTES_MAX: Final = 200
@@ -113,7 +115,8 @@ LISTED_MAX: Final = 20_000
 """The most plates on the list of known plates, which take 8 MB. Half as many are too few for the
 staff of a large company. With twice as many, reading the list delays heartbeats by 50 ms."""
 ALL_ENTRIES_MAX: Final = 2 * LISTED_MAX
-"""If the list has this many entries, a plate can get only its first ticket and its first block."""
+"""Once the list has this many entries, a plate can get only its first ticket and its first
+block."""
 
 GROUPS_MAX: Final = 10_000
 """Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""

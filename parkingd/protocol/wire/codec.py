@@ -84,9 +84,9 @@ _ENVELOPE_FIELDS: Final = 7
 _HEAD: Final = bytes((0x90 | _ENVELOPE_FIELDS, WIRE_VERSION))
 """The first bytes of every frame of this version."""
 _SENDER_BYTES_MAX: Final = 192
-"""The cluster, name, replica and incarnation of an envelope at their greatest, and a nonce."""
+"""The maximum size of an envelope's cluster, name, replica and incarnation, plus a nonce."""
 _HEAD_BYTES_MAX: Final = 1_024
-"""The start of a frame that is read to find out why it is refused."""
+"""How many bytes of a refused frame are read to find the reason for the refusal."""
 _PACKED_BYTES_MAX: Final = 4 * 1024 * 1024
 """The maximum size of packed data outside a frame: from a snapshot or the local disk."""
 

@@ -271,8 +271,9 @@ def report_for(level: int, report: messages.DeviceReport) -> messages.DeviceRepo
 
 
 def without_machine_texts(state: State) -> State:
-    """Clear what version 0.8.0 clears at a `forget`, although it has no plate. The node of that
-    machine then makes a new version of its report, which restores it at version 0.8.0."""
+    """Clear the texts that version 0.8.0 clears at a `forget`, although they contain no plate. The
+    node of that machine then sends a new version of its report, which restores the texts at the
+    members with 0.8.0."""
     return state._replace(problem="", probes=()) if isinstance(state, MachineReport) else state
 
 
@@ -457,8 +458,8 @@ class OldMembers(NamedTuple):
 
     @classmethod
     def of(cls, metadata: LotMetadata, running: Mapping[str, int], own_name: str) -> Self | None:
-        """``running`` has the level in the hello of each running member, which is newer than the
-        record. None: there is no such member."""
+        """Find the members with version 0.8.0; None if there is none. ``running`` has the level
+        from the hello of each running member, which is newer than the replicated state."""
         roster = metadata.names.keys() - metadata.released
         recorded = {metadata.name_of(it) for it in roster if level_of(metadata, it) <= LEVEL}
         names = recorded - {own_name, *running} | {it for it in running if running[it] <= LEVEL}
@@ -466,7 +467,7 @@ class OldMembers(NamedTuple):
 
     @property
     def booking_clipped(self) -> str:
-        """The warning that a booking lacks the time of other entries."""
+        """The warning that other entries take a part of a booking's time."""
         return self._upgrade_first("the booking is clipped, because it overlaps another entry")
 
     def storable(
@@ -511,8 +512,9 @@ class OldMembers(NamedTuple):
 
 
 def unchanged_entries(view: KeyEntries, wanted: Set[Ticket], now_ms: int) -> list[Listed]:
-    """The stored entries that stay in the wanted timeline. An entry that the old timeline has cut
-    would regain its dates, and one from a fast clock could hide a new one."""
+    """The stored entries that can stay as they are in the wanted timeline. Two kinds cannot: an
+    entry that the old timeline has cut would regain its dates, and one from a fast clock could hide
+    a new one."""
     stored = {it for it in view.stored if is_independent(it) or physical_ms(it.time) <= now_ms}
     return [it for it, ticket in view.applying if ticket in wanted and it in stored]
 
@@ -562,20 +564,22 @@ def _with_old_source(entry: Ticket) -> Ticket:
 
 
 def _strength(entry: Ticket) -> tuple[object, ...]:
-    """Like `precedence`, but a block that applies at all hours comes before the other blocks."""
+    """The sort key of `precedence`, except that a block that applies at all hours comes before the
+    other blocks."""
     return not entry.is_denied or entry.terms.is_weekly, precedence(entry)
 
 
 def _hides_hours(entry: Ticket, weaker: Sequence[Ticket], now_ms: int) -> bool:
-    """Whether a weaker entry decides outside this one's hours, which a timeline cannot express."""
+    """Whether a weaker entry decides outside this entry's hours. A timeline cannot express that."""
     return entry.terms.is_weekly and any(entry.overlaps(it, now_ms) for it in weaker)
 
 
 def _has_conflict(
     fixed: Sequence[Ticket], new: Sequence[Ticket], elsewhere: Sequence[Ticket], now_ms: int
 ) -> bool:
-    """Whether a timeline would lose time of these entries, which are ordered by `_strength`, other
-    than to a new block; or whether version 0.8.0 would let a new ticket override a block."""
+    """Whether these entries cannot be stored as a timeline. That is so if an entry would lose time
+    to anything but a new block, or if version 0.8.0 would let a new ticket override a block. The
+    entries are ordered by `_strength`."""
     for index, entry in enumerate(fixed):
         weaker = fixed[index + 1 :]
         if entry.is_denied and not entry.terms.is_weekly:
@@ -604,7 +608,8 @@ def _bookings_in_order(
 
 
 def _without_overlaps(entries: Sequence[Ticket], now_ms: int) -> list[Ticket]:
-    """The unexpired parts of each entry that no entry before it covers, ordered by their start."""
+    """Cut each entry down to its unexpired parts that no earlier entry in the list covers. The
+    result is ordered by start."""
     parts: list[Ticket] = []
     earlier: list[tuple[int, int, Ticket]] = []
     for entry in entries:

@@ -116,8 +116,9 @@ def _recorded(
 
 
 def _correction_warnings(stays: Stays, stay: Stay | None, note: RequestEffect) -> tuple[str, ...]:
-    """The warnings of a message that has corrected the plate of this stay. The note of its id then
-    directly follows the correction, or the removal of the stay that the new plate had."""
+    """Rebuild the warnings of a message that has corrected the plate of this stay. Such a message
+    is recognised by the order of events: ``note``, the effect of its id, directly follows the
+    correction, or the removal of the stay that the new plate had."""
     if stay is None or not is_corrected(stay) or stay.origin != note.origin:
         return ()
     if stay.seq == note.seq - 1:
@@ -129,8 +130,8 @@ def _correction_warnings(stays: Stays, stay: Stay | None, note: RequestEffect) -
 
 
 def _has_settled_exit(stays: Stays, request: bytes, entry: RequestEffect) -> bool:
-    """Whether a removal before this entry has named it as the successor of the car's earlier stay:
-    see `passback.end_earlier_stay`."""
+    """Whether this entry has settled a misread exit of its car. The removal of the earlier stay
+    then precedes the entry and names it: see `passback.end_earlier_stay`."""
     note = removals.successor_note(request)
     earlier = (it for it in stays.tombstones_of(entry.plate) if it.origin == entry.origin)
     return any(it.seq < entry.seq and note in it.causes for it in earlier)

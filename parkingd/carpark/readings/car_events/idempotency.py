@@ -43,8 +43,8 @@ def repeated(
 def repeated_listing(
     state: LotState, request: bytes | None, key: str
 ) -> RequestEffect | Failure | None:
-    """Like `repeated`, for a `list_add`. One that has not written exactly one entry is remembered
-    by a `removals.remembered_id`."""
+    """The stored effect of a `list_add`, like `repeated`. A request that has not written exactly
+    one entry is found by its `removals.remembered_id`."""
     effect = repeated(state, request, VERB_LIST, key)
     return repeated(state, request, VERB_REREAD, key) if isinstance(effect, Failure) else effect
 

@@ -32,13 +32,13 @@ def key_request(
 
 
 def successor_request(plate: str, gate: int, previous: bytes) -> bytes:
-    """The request id of an entry without a time that follows the entry with the id ``previous`` in
-    its list. The id itself shows the node which stay the row ends."""
+    """The request id of a row without a time, which follows the row with the id ``previous`` in its
+    file. From this id the node can tell which stay the row ends."""
     return row_request(plate, gate, None, previous.hex(), has_left=False)
 
 
 def has_own_time(row: ImportRow) -> bool:
-    """Whether the time of this entry is from its row, and is not the time of its file."""
+    """Whether the time of this entry comes from its row, rather than from the date of its file."""
     _, plate, gate, since_ms, request, _, _ = row
     if since_ms is None:
         return False

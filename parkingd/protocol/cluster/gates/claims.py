@@ -36,7 +36,8 @@ class HeartbeatUpdate(NamedTuple):
 
 
 class _UnnamedClaim(NamedTuple):
-    """A claim whose gate its owner's heartbeats do not name, and since when."""
+    """A claim whose gate is missing from its owner's heartbeats, and since when it has been
+    missing."""
 
     fence: FencingToken
     since_ms: int
@@ -60,8 +61,8 @@ class Claims:
         """By (gate, owner): the greatest epoch under which the owner has claimed the gate. It
         identifies heartbeats that are older than the owner's events."""
         self._unnamed: dict[int, _UnnamedClaim] = {}
-        """Gates that their live owner's heartbeats do not name: the fencing token of the claim, and
-        since when."""
+        """For each gate that is missing from its live owner's heartbeats: the fencing token of the
+        claim, and since when."""
         self._taken_over: dict[int, tuple[str, int, str, int]] = {}
         """Gates that were taken from a member presumed dead, although its last heartbeat still
         named them: (old owner, its incarnation, new owner, when this was noticed). Later owners are
@@ -145,8 +146,8 @@ class Claims:
         return self._failure_detector.indirect_nodes.is_alive(*claimant(claim))
 
     def watch_owners(self, now: Now) -> list[int]:
-        """Let the failure detector track every gate owner whose state the membership table does not
-        know. Returns since when each is tracked."""
+        """Let the failure detector track every gate owner that the membership table does not know.
+        Returns the time since which each is tracked."""
         return [
             self._failure_detector.watch_owner(*claimant(claim), now)
             for claim in filter(None, map(self.greatest, self.gates()))
@@ -184,7 +185,8 @@ class Claims:
         return fence == fence_of(claim) and now.mono_ms - since_ms >= after_ms
 
     def is_owner_ineligible(self, claim: Claim, after_ms: int, now: Now) -> bool:
-        """Whether the claimant's heartbeats have said for ``after_ms`` that it cannot serve."""
+        """Whether the claimant's heartbeats have said, for at least ``after_ms``, that it cannot
+        serve gates."""
         return now.mono_ms - self._ineligible_ms.get(claimant(claim), now.mono_ms) >= after_ms
 
     def is_unmoved(self, gate: int, pause_ms: int, now: Now) -> bool:

@@ -175,8 +175,8 @@ class PreMergeState:
         return bool(theirs.upto(founder_of(lot))) and not has_written
 
     def is_brought(self, dot: Dot, set_ms: int) -> bool:
-        """Whether a new replica has brought this write from another lot. A member that has
-        taken a new id and set the value since the merge began does not count."""
+        """Whether this write came with a new replica from another lot. It did not if a member has
+        merely taken a new id and set the value since the merge began."""
         newcomer = self.new_replicas.get(dot[DOT_ORIGIN])
         join = self._metadata.names.get(dot[DOT_ORIGIN])
         if newcomer is None or not newcomer.events.contains(*dot):
@@ -209,7 +209,7 @@ class PreMergeState:
         return self.context.upto(replica) > 1
 
     def proposal_of(self, current: RegisterState, behind: Weight) -> Proposal:
-        """Make a candidate for the merged setting from the values in ``current``. ``behind`` is the
+        """Build a proposal for the merged setting from the values in ``current``. ``behind`` is the
         weight (size of the history) of the lot that wrote them."""
         by = self._name
         if current.dot is not None:
@@ -239,7 +239,7 @@ class PreMergeState:
         self._adopted[keys] = proposal
 
     def dropped_values(self, keys: Keys) -> tuple[Dropped, ...]:
-        """The dropped values that this node knows to deserve a warning."""
+        """The values that have lost the merge and deserve a warning, as far as this node knows."""
         return self._dropped.get(keys, ())
 
     def note_dropped(self, keys: Keys, dropped: Proposal) -> None:
@@ -266,7 +266,7 @@ class LotMerge:
         """When the merge has settled; None until the events of the other lot have arrived."""
         self._first_lot: bytes | None = None
         self._neutral_until_ms = 0
-        """Until when this node leaves merges to the others. A node that meets two lots before it
+        """Until this time, this node takes no part in merges. A node that meets two lots before it
         has a record belongs to neither, and its first snapshot may mix their members."""
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:

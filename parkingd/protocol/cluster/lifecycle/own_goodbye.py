@@ -20,8 +20,8 @@ class OwnGoodbye:
         self._shared = shared
         self._may_mint = may_mint
         self.is_in_force = shared.settings.name in shared.goodbyes()
-        """This process has no share yet: it started after a goodbye, or it joined a member that has
-        none. `FairShares` clears it."""
+        """Whether this process still lacks a share of the free spaces: it started after a goodbye,
+        or it joined a member that has no share. `FairShares` clears it."""
 
     def record(self, now: Now) -> None:
         """Record the goodbye, if some member stays. The last node to leave keeps its share of the

@@ -30,9 +30,9 @@ _SILENT = (SUSPECT, DEAD)
 _UNREACHED = (STATE_TRYING, LinkFailure.REFUSED.value, LinkFailure.TIMEOUT.value)
 
 TURN_HELLOS: Final = 5
-"""The hellos that a candidate gets in its turn while others are queued; they take 8 s. If halved, a
-turn takes 2 s, and a node that starts slowly is missed until its next turn. If doubled, a turn
-takes 30 s, because of the backoff."""
+"""The number of hellos that a candidate gets before a queued one may replace it; they take 8 s. If
+halved, a turn takes 2 s, and a node that starts slowly is missed until its next turn. If doubled, a
+turn takes 30 s, because of the backoff."""
 
 
 @dataclass(slots=True)

@@ -55,7 +55,7 @@ class ExpectedMembers:
         self._detector = detector
         self._book = book
         self.asked_about: tuple[str, ...] = ()
-        """The value of `Heartbeat.unreached`."""
+        """The nodes about which the heartbeat asks the members: see `Heartbeat.unreached`."""
         self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)
 
     def tick(self, now: Now) -> None:
@@ -100,7 +100,8 @@ class ExpectedMembers:
         return dict(sorted(states.items()))
 
     def _state_by_witnesses(self, name: str) -> MemberState | None:
-        """The state of a node that others have heard more recently than this node."""
+        """The state of a node that this node does not hear, derived from what the members report;
+        None if they report nothing."""
         if name in self._shared.undiallable_nodes:
             return ALIVE
         node = self._detector.indirect_nodes.get(name)

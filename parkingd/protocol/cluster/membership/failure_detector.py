@@ -72,7 +72,7 @@ class FailureDetector:
         self._probed_ms: dict[str, int] = {}
         """When each member was last probed."""
         self._claimants: set[str] = set()
-        """The dead members of which a claim has arrived since the last check."""
+        """The dead members from which a gate claim has arrived since the last check."""
         self._quiet_until_ms = now.mono_ms
         self._is_due = False
         self._next_ms: int | None = None

@@ -89,7 +89,8 @@ class Peering:
         self._next_lot_query_ms = 0
         self._unconfirmed_lot: bytes | None = None
         self._original: tuple[ReplicaId, Address] | None = None
-        """The id that this node is giving up, and the address of the node that keeps it."""
+        """The replica id that this node is giving up because a clone has it too, and the address of
+        that clone."""
         self._original_due_ms = now.mono_ms
         for candidate in self.book.candidates():
             self.table.propose(candidate, now)
@@ -455,8 +456,9 @@ class Peering:
                     self.table.propose(Candidate(missing.address, f"from {name}"), now)
 
     def _keeps_address(self, member: Member, sender: Sender, now: Now) -> bool:
-        """Whether the member keeps its address after this hello from another one. An address that
-        has answered replaces one that cannot be dialled."""
+        """Whether the member keeps its known address although this hello came from another one. It
+        does while its heartbeats arrive, unless the new address has answered and the known one
+        cannot be dialled."""
         is_better = isinstance(sender.link, Address) and member.reach.return_route is not None
         return self._has_heartbeats(member, now) and not is_better
 

@@ -76,10 +76,12 @@ TOTALS_MS: Final = 3_600_000
 """The interval at which a node looks again for totals that it lacks and a member has."""
 
 TOTALS_STEP_MS_MAX: Final = 300_000
-"""`STEP_MS_MAX` for the first page of totals, for which the member replays its whole journal."""
+"""The timeout for the first page of totals, in place of `STEP_MS_MAX`. The member replays its whole
+journal for that page."""
 
 ALONE_MS: Final = 10_000
-"""A node that may lack lines waits this long for a neighbour before it takes a census."""
+"""A node that may lack lines waits this long for a neighbour. Then it trusts its own count of cars:
+see `JournalPull.census`."""
 
 _NEVER: Final = -(2**62)
 
@@ -101,7 +103,8 @@ class _Progress:
     totals_ms: int = _NEVER
     """The start of the last round that left no totals to copy."""
     is_filling: bool = False
-    """Whether the member reported that it is still copying the past from its own neighbours."""
+    """Whether the member has reported that it is still copying journal lines from its own
+    neighbours."""
     apart_since_ms: int | None = None
     """Since when the version vectors differ by more than `CATCHING_UP_EVENTS`."""
 

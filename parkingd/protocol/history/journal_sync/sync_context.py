@@ -40,7 +40,7 @@ class SyncContext:
         self._is_joining = is_joining
         self._jobs: dict[int, OnAnswer] = {}
         self._pages: set[int] = set()
-        """The jobs that store lines."""
+        """The numbers of the store's pending jobs that write lines."""
 
     def sources(self) -> list[Member]:
         """The members that store the combined journal and can be asked. They are ordered as a ring

@@ -20,8 +20,8 @@ STEP_ROWS: Final = 500
 
 
 class Progress(NamedTuple):
-    """What the stored totals include: the time before ``until_ms``, as far as the lines up to these
-    seqs have told it. A stay is included once the line of its exit is."""
+    """How far the stored totals go: they include the time before ``until_ms``, computed from the
+    lines up to these seqs. A stay is included once the line of its exit is."""
 
     until_ms: int = 0
     own_seq: int = 0
@@ -45,7 +45,8 @@ class QuarterTotals:
     rise: int = 0
     """The highest occupancy, relative to the start of the quarter."""
     extra_ms: int = 0
-    """The time parked, beyond that of the occupancy at the start of the quarter."""
+    """The time parked, minus what the cars inside at the start of the quarter would have parked if
+    none had come or left."""
 
 
 class GroupTotals:
@@ -57,7 +58,8 @@ class GroupTotals:
         self.inside_ms = 0
         self.quarters: dict[int, QuarterTotals] = defaultdict(QuarterTotals)
         self._edges: dict[int, array[int]] = defaultdict(lambda: array("q"))
-        """By quarter: twice the time of each departure, and that plus one for each arrival."""
+        """By quarter: the times of its arrivals and departures. Each is stored as twice the time,
+        plus one for an arrival, so that departures sort first."""
 
     def add_stay(self, from_ms: int, until_ms: int, *, is_in_peak: bool = False) -> None:
         """Add the time of a stay. ``is_in_peak``: its arrival has been added before."""

@@ -57,7 +57,7 @@ class _Stay:
     is_inside: bool = False
     is_entry_new: bool = False
     is_end_new: bool = False
-    """Whether the stored totals have not seen its entry, or its end."""
+    """Whether the stored totals lack the stay's entry or its end."""
 
     def may_have_begun(self, stated_ms: int) -> bool:
         """Whether an exit may state this start. It gives the length of a stay in whole seconds."""

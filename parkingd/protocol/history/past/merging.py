@@ -111,7 +111,8 @@ def merged_line(own: SharedLine, other: SharedLine, is_gone: IsGone, oldest_ms: 
 
 
 def _time_precedence(line: SharedLine, oldest_ms: int) -> tuple[bool, int, int]:
-    """Of two versions of a line, the time of the one with the smaller value wins."""
+    """The sort key among versions of one line. The version with the smallest key provides the
+    time."""
     return line.at_ms < oldest_ms, -line.integer(MOVES), line.at_ms
 
 
@@ -140,6 +141,7 @@ def merged_anchor(own: Anchor | None, other: Anchor | None) -> Anchor | None:
 
 
 def _weight(counts: QuarterCounts) -> tuple[int, int, tuple[object, ...]]:
-    """Of two counts of a quarter-hour, the one with the greater value wins."""
+    """The sort key among two nodes' counts of one quarter-hour. The counts with the greater key
+    win."""
     counted = sum(entries + exits + denials for _, entries, exits, denials, *_ in counts.gates)
     return counts.lines, -counted, (counts.more, counts.rise, counts.gates)

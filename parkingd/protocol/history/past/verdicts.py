@@ -28,14 +28,16 @@ VERDICT: Final = "verdict"
 
 REPEAT_MS: Final = 24 * 3_600_000
 REPEAT_LINES: Final = 64
-"""A repeat follows its original within this time, and within this many lines of its plate."""
+"""A line that repeats a request comes within this time of the original, and within this many lines
+of the same plate."""
 TWIN_MS: Final = 120_000
 TWINS_MAX: Final = 4_096
-"""A repeat under another plate follows within this time, and within this many requests."""
+"""A line that repeats a request under another plate comes within this time of the original, and
+within this many requests."""
 
 NO_BASIS: Final = 0
-"""The basis of a verdict that does not depend on a line of the same plate. A replay changes such a
-verdict only into a repeat."""
+"""The basis of a verdict that depends on no line of the same plate. A replay can change such a
+verdict only to say that its line is a repeat."""
 
 _DEFAULT_MORE: Final = ENTRIES | {"exited": -1, "removed": -1}
 _IS_INSIDE_AFTER: Final = {"admitted": True, "entered": True, "corrected": True} | dict.fromkeys(
@@ -288,12 +290,13 @@ class Twins:
 
     def __init__(self) -> None:
         self._firsts: dict[tuple[str, str], tuple[SharedLine, int]] = {}
-        """By request: its line, and the place of that line among those of its plate."""
+        """By request: its first line, and the position of that line among the lines of its
+        plate."""
         self._places: dict[str | None, int] = {}
 
     def among(self, lines: Sequence[SharedLine]) -> list[SharedLine]:
-        """The journal lines that newly turn out to repeat a request, among these lines and the
-        lines of earlier calls. Calls must come in time order."""
+        """Find the lines that repeat a request and were not known to, among these lines and those
+        of earlier calls. Calls must come in time order."""
         firsts, places, repeats = self._firsts, self._places, []
         for line in lines:
             place = places[line.plate] = places.get(line.plate, 0) + 1
@@ -318,7 +321,8 @@ class Twins:
 
 
 def _original_order(line: SharedLine) -> tuple[int, ...]:
-    """The order by the time that the origin first gave, which is the same on every node."""
+    """The sort key by the time that the origin first gave the line. It is the same on every
+    node."""
     return order(
         line._replace(at_ms=line.at_ms - line.duration_ms(MOVED) + line.duration_ms(AHEAD))
     )
