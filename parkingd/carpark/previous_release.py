@@ -34,8 +34,8 @@ from parkingd.core.events.kinds import Claim
 from parkingd.core.lot.gates import PHASE_OWNED, fence_of
 from parkingd.core.plates.normalization import misread_key, unreadable_key
 from parkingd.core.remarks import Coded
+from parkingd.core.state.lot_state import LotState
 from parkingd.protocol.api.outcome import Failure, Outcome
-from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import Member
 from parkingd.protocol.wire import previous_release
 from parkingd.protocol.wire.checks import WALL_MS_MAX
@@ -111,7 +111,7 @@ def old_enter_answer(
 
 
 def new_enter_answer(
-    shared: NodeContext, old: OldEnterAnswer, car: AskToEnter, key: str
+    state: LotState, old: OldEnterAnswer, car: AskToEnter, key: str
 ) -> EnterAnswer:
     """The answer to this request in the present form. ``key``: the car's plate at this node."""
     outcome: Outcome
@@ -122,14 +122,14 @@ def new_enter_answer(
         claim = Claim(car.gate, old.epoch, old.owner, old.incarnation, PHASE_OWNED, None)
         outcome = Decision(
             "admitted" if is_admitted else "denied", old.reason,
-            old.plate or _key_at_owner(shared, car, key), car.gate, old.epoch, old.owner, old.free,
+            old.plate or _key_at_owner(state, car, key), car.gate, old.epoch, old.owner, old.free,
             fence_of(claim) if is_admitted else None,
             _with_codes(old.warnings), with_code(old.hint), old.group, car.request,
         )  # fmt: skip
     return EnterAnswer(old.nonce, lane_codec.pack_outcome(outcome), old.owner)
 
 
-def _key_at_owner(shared: NodeContext, car: AskToEnter, key: str) -> str:
+def _key_at_owner(state: LotState, car: AskToEnter, key: str) -> str:
     """The key under which the gate's owner has decided, if its answer names none. The owner then
     has no near match, although this node may have one: one of the two lacks a change."""
     if misread_key(car.partial or car.plate, key) is None:
@@ -137,7 +137,7 @@ def _key_at_owner(shared: NodeContext, car: AskToEnter, key: str) -> str:
     if car.partial:
         assert car.request is not None
         return unreadable_key(car.request)
-    return key_of(shared, car.plate) or car.plate
+    return key_of(state, car.plate) or car.plate
 
 
 # --- delegation --------------------------------------------------------------------------------

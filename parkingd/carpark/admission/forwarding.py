@@ -113,7 +113,9 @@ class Forwarding:
 
     def _on_answer(self, car: PendingEnter, member: Member, answer: _Answer, now: Now) -> None:
         if isinstance(answer, OldEnterAnswer):
-            answer = previous_release.new_enter_answer(self._shared, answer, car.command, car.key)
+            answer = previous_release.new_enter_answer(
+                self._shared.replica.state, answer, car.command, car.key
+            )
         self.cancel(car)
         outcome = lane_codec.unpack_outcome_untrusted(answer.outcome, car.command)
         if not isinstance(outcome, Decision | Failure):
@@ -217,7 +219,9 @@ class Forwarding:
         assert car.route is not None
         self._shared.questions.close(answer.nonce)
         if isinstance(answer, OldEnterAnswer) and not car.has_old_form:
-            answer = previous_release.new_enter_answer(self._shared, answer, car.command, car.key)
+            answer = previous_release.new_enter_answer(
+                self._shared.replica.state, answer, car.command, car.key
+            )
         self._shared.outbox.send(car.route, replace(answer, nonce=car.nonce))
 
     # --- paths ---------------------------------------------------------------------------

@@ -77,7 +77,7 @@ class RepeatedEnters:
             plate = None if is_unreadable(car.key) else car.key
             now_ms = shared.event_time_ms(now)
             placed = passages.place(
-                shared,
+                shared.replica.state,
                 PassageMessage(
                     car.command.passage, car.request, plate, car.command.gate, True, now_ms
                 ),

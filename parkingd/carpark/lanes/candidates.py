@@ -27,12 +27,13 @@ def chosen_candidate(
     so. None if the best reading stands."""
     if command.view is None or not command.view.candidates:
         return None
-    best = readable_key(shared, command.plate) or partial_key(command.plate)
+    state = shared.replica.state
+    best = readable_key(state, command.plate) or partial_key(command.plate)
     if best is None:
         return None
-    keys = {readable_key(shared, it) for it in command.view.candidates}
+    keys = {readable_key(state, it) for it in command.view.candidates}
     others = [it for it in keys if it is not None and it != best and not is_tag(it)]
-    effect = command.request and shared.replica.state.stays.request_effect(command.request)
+    effect = command.request and state.stays.request_effect(command.request)
     if effect:  # A retry keeps its plate although the setting or the list has changed.
         chosen = effect.plate if effect.plate in others else None
     else:
@@ -51,7 +52,7 @@ def _sole_match(
     if plates.has_car(best) or stays.visible(best):
         return None
     listed = [it for it in others if plates.has_car(it)]
-    if len(listed) != 1 or counted_key(shared, best, None, is_entry=is_entry) != best:
+    if len(listed) != 1 or counted_key(state, best, None, is_entry=is_entry) != best:
         return None
     (match,) = listed
     if not is_entry:

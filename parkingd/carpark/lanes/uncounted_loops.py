@@ -11,17 +11,18 @@ from parkingd.carpark.api.outcomes import Decision, Entry, Exit
 from parkingd.carpark.api.reading_warnings import WARNING_BESIDE_CAMERA
 from parkingd.core.lot.registers import CLOSED, OPEN
 from parkingd.core.plates.normalization import NO_READING, UNREADABLE
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.context.node_context import NodeContext
 
 
-def is_uncounted(shared: NodeContext, command: AskToEnter | RecordExit | Track) -> bool:
+def is_uncounted(state: LotState, command: AskToEnter | RecordExit | Track) -> bool:
     """Whether this is the report of an induction loop in a lane that has a camera."""
     if command.plate != NO_READING or command.view is None:
         return False
     is_entry = not isinstance(command, RecordExit)
-    return shared.replica.state.metadata.devices.reads_plates(command.gate, is_entry=is_entry)
+    return state.metadata.devices.reads_plates(command.gate, is_entry=is_entry)
 
 
 def response(shared: NodeContext, command: AskToEnter | RecordExit | Track, now: Now) -> Outcome:

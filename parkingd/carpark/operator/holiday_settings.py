@@ -26,7 +26,7 @@ def set_holidays(shared: NodeContext, command: SetHolidays, now: Now) -> Change 
     # A caller that gives the current list, or `none`, has named what it removes.
     is_named = command.replace or command.current is not None or not given.periods
     lost = Holidays() if is_named else old.since(today).without(new)
-    if not is_retry(shared, command) and (refusal := _refusal(given, new, lost, today)):
+    if not is_retry(state, command) and (refusal := _refusal(given, new, lost, today)):
         return refusal
     change = SettingChange(HOLIDAYS, old.text, new.text)
     outcome = write_timetable(shared, command, (HOLIDAYS, new.stored), change, command.current, now)

@@ -86,7 +86,7 @@ class CarRepairs:
         """Remove the car whose exit a `let-in` says was missed. ``entering``: the key of the car
         that is let in. A failure means that nothing was recorded."""
         assert command.missed_exit is not None
-        plate = key_of(self._shared, command.missed_exit)
+        plate = key_of(self._shared.replica.state, command.missed_exit)
         if plate is None:
             return invalid_plate(command.missed_exit)
         if plate == entering:
@@ -102,7 +102,9 @@ class CarRepairs:
         return self._remove(Remove(plate, None, request, reason=command.reason), now)
 
     def _correct(self, command: Correct, now: Now) -> Outcome:
-        old, new = (key_of(self._shared, it) for it in (command.old_plate, command.new_plate))
+        old, new = (
+            key_of(self._shared.replica.state, it) for it in (command.old_plate, command.new_plate)
+        )
         if old is None or new is None:
             return invalid_plate(command.old_plate if old is None else command.new_plate)
         effect = repeated(self._shared.replica.state, command.request, VERB_CORRECT, new)
@@ -132,7 +134,7 @@ class CarRepairs:
 
     def _correct_to_exit(self, command: CorrectToExit, now: Now) -> Outcome:
         """Turn the car's last entry into an exit: the camera read the car on its way out."""
-        plate = key_of(self._shared, command.plate)
+        plate = key_of(self._shared.replica.state, command.plate)
         if plate is None:
             return invalid_plate(command.plate)
         effect = repeated(self._shared.replica.state, command.request, VERB_EXIT, plate)
@@ -166,7 +168,7 @@ class CarRepairs:
         return Exit(plate, misread.gate, MATCHED_WORDS[body.matched], stay_s, dot, warnings)
 
     def _remove(self, command: Remove, now: Now) -> Outcome:
-        plate = key_of(self._shared, command.plate)
+        plate = key_of(self._shared.replica.state, command.plate)
         if plate is None:
             return invalid_plate(command.plate)
         effect = repeated(self._shared.replica.state, command.request, VERB_REMOVE, plate)

@@ -121,14 +121,16 @@ class PassageRecording:
         message = PassageMessage(
             command.passage, command.request, plate, command.gate, is_entry, read_ms
         )
-        return passages.place(self._shared, message)
+        return passages.place(self._shared.replica.state, message)
 
     def _key(self, command: Reading) -> str | None:
-        key = readable_key(self._shared, command.plate)
+        key = readable_key(self._shared.replica.state, command.plate)
         is_entry = isinstance(command, Track)
         if key is None:
-            return completed_key(self._shared, command.plate, command.request, is_entry=is_entry)
-        return counted_key(self._shared, key, command.request, is_entry=is_entry)
+            return completed_key(
+                self._shared.replica.state, command.plate, command.request, is_entry=is_entry
+            )
+        return counted_key(self._shared.replica.state, key, command.request, is_entry=is_entry)
 
     def _read_ms(self, command: Reading, now: Now) -> int:
         late_ms = backdating_ms(self._shared, command, now)

@@ -118,7 +118,7 @@ class ExitQueue:
         queue is full."""
         request = command.request
         assert request is not None
-        plate = key_of(self._shared, command.plate)
+        plate = key_of(self._shared.replica.state, command.plate)
         stays = self._shared.replica.state.stays
         is_unread = plate is None or not names_a_car(stays, plate, request, is_entry=False)
         if (passage := command.passage) is not None and not stays.request_effect(passage.id):

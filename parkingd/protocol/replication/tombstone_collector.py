@@ -26,6 +26,7 @@ from parkingd.core.cars.old_tombstones import hidden_by, oldest_tombstones, tomb
 from parkingd.core.events.records import Tombstone, is_of_removal, thinned, tombstone_time
 from parkingd.core.lot.horizon import horizon_of
 from parkingd.core.lot.metadata import founded_ms
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, latest_of, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, SEQ_MAX, Dot, HybridTime, Now, ReplicaId
 from parkingd.protocol.context.node_context import NodeContext
@@ -88,12 +89,12 @@ def _expired_before_ms(shared: NodeContext, now: Now) -> int:
     by_age_ms = min(
         shared.clock.expiry_time_ms(now) - TOMBSTONE_RETENTION_MS, _retained_since_ms(shared, now)
     )
-    return max(0, min(by_age_ms, physical_ms(_needed_since(shared))))
+    return max(0, min(by_age_ms, physical_ms(_needed_since(shared.replica.state))))
 
 
-def _needed_since(shared: NodeContext) -> HybridTime:
+def _needed_since(state: LotState) -> HybridTime:
     """The time of the first tombstone that the count may read: see `core.lot.horizon`."""
-    metadata = shared.replica.state.metadata
+    metadata = state.metadata
     horizon = horizon_of(metadata) if metadata.is_likely else None
     return HYBRID_MAX if horizon is None else horizon.time + 1
 
@@ -167,7 +168,7 @@ class TombstoneCollector:
         before_ms = expiry_time_ms - TOMBSTONE_RETENTION_MS
         latest = latest_of(shared.clock.cluster_time_ms(now))
         if excess > 0:
-            tombstones = oldest_tombstones(state.stays, _needed_since(shared), SLICE_MAX, latest)[
+            tombstones = oldest_tombstones(state.stays, _needed_since(state), SLICE_MAX, latest)[
                 :excess
             ]
         else:

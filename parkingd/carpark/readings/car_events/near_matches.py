@@ -36,9 +36,8 @@ NAMED_MAX: Final = 3
 """How many similar plates of one sort a response names."""
 
 
-def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entry: bool) -> str:
+def counted_key(state: LotState, key: str, request: bytes | None, *, is_entry: bool) -> str:
     """The key under which a reading with this key is recorded."""
-    state = shared.replica.state
     if not _was_ever_set(state):
         return key
     stays = state.stays
@@ -53,31 +52,31 @@ def counted_key(shared: NodeContext, key: str, request: bytes | None, *, is_entr
     matches = () if is_listed else _matches(state, key)
     if len(matches) != 1 or stays.visible(key):
         return key
-    listed = key_of(shared, matches[0]) or key
+    listed = key_of(state, matches[0]) or key
     return listed if is_entry or stays.visible(listed) or stays.tombstones_of(listed) else key
 
 
 def completed_key(
-    shared: NodeContext, text: str, request: bytes | None, *, is_entry: bool
+    state: LotState, text: str, request: bytes | None, *, is_entry: bool
 ) -> str | None:
     """The key of the listed plate that a partial reading counts as. None if it counts as no plate,
     or if the text is not a partial reading."""
     reading = partial_key(text)
     if reading is None:
         return None
-    effect = None if request is None else shared.replica.state.stays.request_effect(request)
+    effect = None if request is None else state.stays.request_effect(request)
     if effect is not None and effect.plate.startswith(UNREADABLE):
         return None  # A retry stays unreadable.
-    key = counted_key(shared, reading, request, is_entry=is_entry)
+    key = counted_key(state, reading, request, is_entry=is_entry)
     return None if key == reading else key
 
 
-def listed_key(shared: NodeContext, text: str) -> str | None:
+def listed_key(state: LotState, text: str) -> str | None:
     """The key that a new entry with this reading would get; None if the plate is unreadable."""
-    key = readable_key(shared, text)
+    key = readable_key(state, text)
     if key is None:
-        return completed_key(shared, text, None, is_entry=True)
-    return counted_key(shared, key, None, is_entry=True)
+        return completed_key(state, text, None, is_entry=True)
+    return counted_key(state, key, None, is_entry=True)
 
 
 def _was_ever_set(state: LotState) -> bool:

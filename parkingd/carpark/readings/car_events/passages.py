@@ -38,6 +38,7 @@ from parkingd.core.cars.stays import Stays
 from parkingd.core.events.records import VERB_REREAD, RequestEffect, effect_dot
 from parkingd.core.plates.normalization import UNREADABLE, is_unreadable, may_be_same_car
 from parkingd.core.plates.similarity import plate_distance
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.outcome import Failure
@@ -99,9 +100,8 @@ class Placed(NamedTuple):
     """The id of the message is known, and ``warning`` is that of its first response."""
 
 
-def place(shared: NodeContext, message: PassageMessage) -> Placed | Failure:
+def place(state: LotState, message: PassageMessage) -> Placed | Failure:
     """Decide what this message does. Fails if its request id was used for another request."""
-    state = shared.replica.state
     stays, passage = state.stays, message.passage
     ids, next_id = _chain(passage.id, next_leg_id, lambda it: _is_begun(stays, it))
     retried = repeated_reading(state, _own_id(message), VERB_REREAD, message.plate or UNREADABLE)

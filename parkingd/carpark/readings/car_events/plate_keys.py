@@ -15,13 +15,13 @@ from parkingd.core.plates.normalization import (
     region_of,
     without_region,
 )
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.core.state.lot_state import LotState
 
 
-def key_of(shared: NodeContext, text: str) -> str | None:
+def key_of(state: LotState, text: str) -> str | None:
     """The key of this plate at this node; None if the text is not a valid plate."""
     key = normalise_plate(text)
-    stays = shared.replica.state.stays
+    stays = state.stays
     if key is None:
         old = legacy_key(text)  # Version 0.1.0 took `REGION_MARK` for a letter.
         return old if old is not None and stays.visible(old) else None
@@ -49,9 +49,9 @@ def key_of(shared: NodeContext, text: str) -> str | None:
     return key
 
 
-def readable_key(shared: NodeContext, text: str) -> str | None:
+def readable_key(state: LotState, text: str) -> str | None:
     """The key of this plate at this node; None if the text is invalid or means "unreadable"."""
-    key = key_of(shared, text)
+    key = key_of(state, text)
     return None if key is None or key in UNREAD_WORDS or is_unreadable(key) else key
 
 

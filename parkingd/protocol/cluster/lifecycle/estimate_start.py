@@ -6,6 +6,7 @@ from parkingd.core.events.kinds import Setting
 from parkingd.core.lot.hand_count import COUNTED, ESTIMATING, HandCount
 from parkingd.core.lot.horizon import HISTORY, Horizon, horizon_of
 from parkingd.core.lot.registers import COUNT, LIKELY
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import DAY, from_ms
 from parkingd.core.time.ids import Now
 from parkingd.protocol.context.node_context import NodeContext
@@ -25,7 +26,7 @@ def before_setting(shared: NodeContext, key: str, value: int | str, now: Now) ->
     horizon = horizon_of(metadata)
     if horizon is None or horizon.time < from_ms(now_ms) - HISTORY - PAUSE_MAX:
         replica.mint(Horizon.first(from_ms(now_ms)).setting(), now_ms)
-    if _may_start(shared):
+    if _may_start(shared.replica.state):
         replica.mint(_start(HandCount()), now_ms)
 
 
@@ -46,7 +47,7 @@ def after_upgrade(shared: NodeContext, now: Now) -> list[Setting]:
     """The register write that starts the estimate in a lot that had `count likely` under version
     0.3.0; empty for any other lot. For a day, the old count acts as a count by hand."""
     state = shared.replica.state
-    if state.metadata.rule(COUNT) != LIKELY or not _may_start(shared):
+    if state.metadata.rule(COUNT) != LIKELY or not _may_start(state):
         return []
     time = max(state.clock.last, from_ms(shared.event_time_ms(now)))
     return [_start(HandCount(state.inside, time, state.inside - state.stays.visible_count))]
@@ -56,5 +57,5 @@ def _start(count: HandCount) -> Setting:
     return Setting(ESTIMATING, count.value, None, "the estimate begins")
 
 
-def _may_start(shared: NodeContext) -> bool:
-    return shared.replica.state.metadata.setting_event(ESTIMATING) is None
+def _may_start(state: LotState) -> bool:
+    return state.metadata.setting_event(ESTIMATING) is None
