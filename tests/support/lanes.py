@@ -50,8 +50,9 @@ class Lane:
         self.skew_ms = 0
         settings = NodeSettings(name=name, **configured)  # type: ignore[arg-type]
         self.replica = Replica(settings, StoredState(replica, 1, fresh=True))
-        self.shared = NodeContext(settings, self.replica, 1, Random(replica))
-        self.shared.configured = frozenset(configured)
+        self.shared = NodeContext(
+            settings, self.replica, 1, Random(replica), configured=frozenset(configured)
+        )
         self.founding = Founding(self.shared, self.now)
         self.lot_merge = LotMerge(self.shared, may_write=lambda _: True)
         rereads = Rereads(

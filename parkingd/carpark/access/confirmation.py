@@ -96,4 +96,4 @@ class CredentialConfirmation:
         self._cell.set(mark)
         self._peering.announce_unconfirmed(mark or None)
         kind = WarningKind.ACCESS_UNCONFIRMED
-        self._shared.replace_warnings((kind,), (kind.of(),) if mark else ())
+        self._shared.warnings.replace((kind,), (kind.of(),) if mark else ())

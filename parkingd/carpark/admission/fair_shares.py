@@ -100,7 +100,7 @@ class FairShares:
                 yield WarningKind.AWAITING_SHARE.of(names=", ".join(sorted(self._reserved)))
             return
         for name, count in self.listed():
-            if name not in self._shared.undiallable_nodes:
+            if name not in self._shared.members.undiallable:
                 words = "space is" if count == 1 else "spaces are"
                 yield WarningKind.SPACES_RESERVED.of(count=count, spaces_are=words, name=name)
 
@@ -325,7 +325,7 @@ class FairShares:
             own = self._reserved
             aligned = {each: max(own[each], theirs.get(each, 0)) for each in own}
             if is_synced:  # A member that only the sender hears has its present share there.
-                current = self._shared.undiallable_nodes & own.keys() & theirs.keys()
+                current = self._shared.members.undiallable & own.keys() & theirs.keys()
                 aligned |= {each: theirs[each] for each in current}
             self._replace(aligned)
         elif is_synced:

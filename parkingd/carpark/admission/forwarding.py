@@ -156,7 +156,7 @@ class Forwarding:
         self._unanswered[car.command.gate] = since_ms, now_ms
         asked_ms = car.command.asked_ms
         waiting_ms = car.attempts.begin_wait(now_ms if asked_ms is None else asked_ms)
-        since_ms = max(min(since_ms, waiting_ms), self._shared.resumed_ms or 0)
+        since_ms = max(min(since_ms, waiting_ms), self._shared.last_pause.ended_ms or 0)
         due_ms = since_ms + settings.takeover_ms
         if self._has_barrier(car.command.gate):
             owner_name, _ = self._route(car.command.gate, now)
@@ -239,7 +239,8 @@ class Forwarding:
         owner = claim.target or claim.owner
         member = shared.members.get(owner)
         is_in_sight = member is not None and (
-            shared.is_linked(member) or (member.has_ended and owner not in shared.heard_by_others)
+            shared.is_linked(member)
+            or (member.has_ended and owner not in shared.members.heard_by_others)
         )
         if is_in_sight or owner == shared.settings.name:
             return owner, []

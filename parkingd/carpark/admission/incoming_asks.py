@@ -66,7 +66,7 @@ class IncomingAsks:
         node repeats the request at once if its client still waits."""
         if car.sent_ms is None:
             return False
-        resumed_ms = self._shared.resumed_ms
+        resumed_ms = self._shared.last_pause.ended_ms
         was_paused = resumed_ms is not None and car.sent_ms < resumed_ms - LATE_MS
         retry_ms = car.sent_ms + self._shared.settings.forward_retry_ms
         return was_paused or now.mono_ms > retry_ms + LATE_MS

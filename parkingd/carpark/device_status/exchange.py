@@ -227,11 +227,11 @@ class ReportExchange:
         """Whether new reports of that node reach this one. If ``now`` is given, they must have done
         so for at least `GRACE_MS`."""
         shared = self._shared
-        since_ms = shared.resumed_ms or 0
+        since_ms = shared.last_pause.ended_ms or 0
         member = shared.members.get(node)
         if member is not None and member.state is ALIVE:
             since_ms = max(since_ms, member.alive_since_ms)
-        elif node != shared.settings.name and node not in shared.heard_by_others:
+        elif node != shared.settings.name and node not in shared.members.heard_by_others:
             return False
         return now is None or now.mono_ms - since_ms >= GRACE_MS
 

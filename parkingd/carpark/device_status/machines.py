@@ -118,7 +118,7 @@ class Machines:
             role=role,
             problem=problem,
             managed_address=asked.address,
-            has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings),
+            has_handicap=not _HANDICAPS.isdisjoint(self._shared.warnings.by_kind),
             api=checked.api,
             was_isolated=now.mono_ms < self._isolation_until_ms,
             probes=tuple(

@@ -128,7 +128,9 @@ class Incidents:
         own: dict[str, tuple[WarningReport, NodeWarning]] = {}
         self._quiet.clear()
         # A warning that is not derived from the shared state is about this machine alone.
-        own_kinds = {*shared.warnings, *_DERIVED_FOR_ONE_NODE} - {WarningKind.NOTIFICATION_FAILED}
+        own_kinds = {*shared.warnings.by_kind, *_DERIVED_FOR_ONE_NODE} - {
+            WarningKind.NOTIFICATION_FAILED
+        }
         for warning in worst_first(warnings):
             machine = shared.settings.name if warning.kind in own_kinds else ""
             report = report_of(warning, machine)
@@ -207,7 +209,7 @@ class Incidents:
     ) -> None:
         shared, now_ms = self._shared, now.mono_ms
         own = shared.settings.name
-        running = {own, *shared.heard_by_others, *(it.name for it in shared.peers_in_lot())}
+        running = {own, *shared.members.heard_by_others, *(it.name for it in shared.peers_in_lot())}
         members = {witness_tag(it): it for it in (*running, *shared.absent_nodes().values())}
         known_tags = {*members, witness_tag(NEW_VERSION)}
         codes = {it.code for it in self.active.values()}

@@ -22,7 +22,7 @@ def latest_slow_time(shared: NodeContext, now: Now) -> HybridTime:
     jump."""
     offsets_ms: list[int] = []
     for member in shared.members.all():
-        offsets_ms += member.clock.possible_offsets_ms(shared.resumed_ms)
+        offsets_ms += member.clock.possible_offsets_ms(shared.last_pause.ended_ms)
         offsets_ms += member.clock.corrected_offsets_ms(now.mono_ms - REPAIR_DELAY_MS)
     current_ms = shared.event_time_ms(now) - now.mono_ms
     for period, following in pairwise(shared.clock_offsets.periods):

@@ -21,6 +21,7 @@ from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import Now, ReplicaId, replica_hex
 from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import WarningKind
+from parkingd.protocol.context.conditions import Refuser
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
 from parkingd.protocol.wire.messages import (
@@ -65,11 +66,10 @@ class NameConflicts:
         """Begin without conflicts. ``dial`` schedules a hello to an address that the named node has
         reported."""
         self._shared = shared
+        self._own_name = shared.own_name
         self._dial = dial
         self._started_ms = now.mono_ms
         self._yielding_since_ms = 0
-        self._refusers: dict[Address, tuple[str, int]] = {}
-        """The nodes to which this node yields: their names, and when their refusals expire."""
         self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
         """(name, incarnation) of each process that was refused here -> when that first and last
         happened."""
@@ -124,8 +124,8 @@ class NameConflicts:
         shared = self._shared
         if is_answer:
             self.is_welcomed = True
-            shared.name_refusals.pop(sender.name, None)
-            self._keep_refusers(lambda name, _: name == shared.settings.name)
+            self._own_name.forget_refusal(sender.name)
+            self._keep_refusers(lambda it: it.name == shared.settings.name)
         self._rivals_ms.pop((sender.name, sender.incarnation), None)
         if self._seen_ms.pop((sender.name, sender.replica), None) is not None:
             self._warn()
@@ -150,8 +150,8 @@ class NameConflicts:
             context = from_wire(hello.context)
             self._yield(sender, Defeat(address, str(address), context), now, is_final=True)
         else:  # A judge that replies has lost.
-            shared.name_refusals.pop(sender.name, None)
-            self._keep_refusers(lambda name, _: name != sender.name)
+            self._own_name.forget_refusal(sender.name)
+            self._keep_refusers(lambda it: it.name != sender.name)
         return False
 
     def _outranks(self, hello: Hello, now: Now) -> bool:
@@ -182,31 +182,29 @@ class NameConflicts:
         """Stop recording and serving, because the sender refuses this node's name. ``is_final``:
         the holder of the name is known to be running, so this node may have to exit."""
         shared = self._shared
-        if not self._refusers:
+        if not self._own_name.is_yielding:
             self._yielding_since_ms = now.mono_ms
         valid_ms = shared.settings.name_taken_ms if is_final else TENTATIVE_MS
-        self._refusers[defeat.refuser] = sender.name, now.mono_ms + valid_ms
-        shared.is_yielding = True
+        self._own_name.yield_to(defeat.refuser, Refuser(sender.name, now.mono_ms + valid_ms))
         is_due = now.mono_ms - self._yielding_since_ms >= shared.settings.name_taken_ms
         if is_final and is_due and self.defeat is None:
             self.defeat = defeat
         if self.is_welcomed or is_due:
             self._step_down(sender, now)
-        shared.name_refusals[sender.name] = now.mono_ms
+        self._own_name.on_refusal(sender.name, now.mono_ms)
 
-    def _keep_refusers(self, is_kept: Callable[[str, int], bool]) -> None:
-        self._refusers = {at: it for at, it in self._refusers.items() if is_kept(*it)}
-        self._shared.is_yielding = bool(self._refusers)
-        if self.defeat is not None and self.defeat.refuser not in self._refusers:
+    def _keep_refusers(self, is_kept: Callable[[Refuser], bool]) -> None:
+        self._own_name.keep_yielding_to(is_kept)
+        if self.defeat is not None and self.defeat.refuser not in self._own_name.yields_to:
             self.defeat = None
 
     def _step_down(self, sender: Sender, now: Now) -> None:
         shared = self._shared
-        if not shared.name_refusals:
+        if not self._own_name.refused_ms:
             shared.outbox.notice(
                 Level.WARNING, "namesake", name=sender.name, replica=replica_hex(sender.replica)
             )
-        shared.name_refusals[sender.name] = now.mono_ms
+        self._own_name.on_refusal(sender.name, now.mono_ms)
         self._warn()
 
     def _see(self, sender: Sender, now: Now) -> None:
@@ -218,24 +216,24 @@ class NameConflicts:
     def tick(self, now: Now) -> None:
         """Retry the nodes that refuse this one. Drop the conflicts and refusals that have
         expired, and refusals by members that are gone."""
-        shared = self._shared
-        if not (shared.name_refusals or self._seen_ms or self._rivals_ms or self._refusers):
+        shared, own_name = self._shared, self._own_name
+        if not (own_name.refused_ms or own_name.is_yielding or self._seen_ms or self._rivals_ms):
             return
-        for address, (name, until_ms) in self._refusers.items():
+        for address, (name, until_ms) in own_name.yields_to.items():
             self._dial(address, name, now)
             if until_ms <= now.mono_ms:
-                shared.name_refusals.pop(name, None)
-        self._keep_refusers(lambda _, until_ms: until_ms > now.mono_ms)
+                own_name.forget_refusal(name)
+        self._keep_refusers(lambda it: it.until_ms > now.mono_ms)
         expired_ms = now.mono_ms - CONFLICT_EXPIRY_MS
-        refusers = {name for name, _ in self._refusers.values()}
-        for name, at_ms in list(shared.name_refusals.items()):
+        refusers = {it.name for it in own_name.yields_to.values()}
+        for name, at_ms in list(own_name.refused_ms.items()):
             member = shared.members.get(name)
             if member is not None:
                 is_over = member.state in GONE
             else:  # Once this node is admitted, only a member or a rival can renew a refusal.
                 is_over = name not in refusers and now.mono_ms - at_ms >= TENTATIVE_MS
             if is_over or at_ms <= expired_ms:
-                del shared.name_refusals[name]
+                own_name.forget_refusal(name)
             elif member is not None:
                 self._dial(member.address, name, now)
         self._seen_ms = {key: at for key, at in self._seen_ms.items() if at > expired_ms}
@@ -248,10 +246,9 @@ class NameConflicts:
 
     def _warn(self) -> None:
         shared = self._shared
-        shared.clear_warnings(WarningKind.NAME_CONFLICT, WarningKind.NAME_TAKEN)
-        shared.warnings[WarningKind.NAME_CONFLICT] = tuple(
-            WarningKind.NAME_CONFLICT.of(name=name, replica=replica_hex(replica))
-            for name, replica in sorted(self._seen_ms)
-        )
+        shared.warnings.clear(WarningKind.NAME_CONFLICT, WarningKind.NAME_TAKEN)
+        for name, replica in sorted(self._seen_ms):
+            warning = WarningKind.NAME_CONFLICT.of(name=name, replica=replica_hex(replica))
+            shared.warnings.add(warning)
         if shared.has_name_conflict:
-            shared.warn(WarningKind.NAME_TAKEN.of(name=shared.settings.name))
+            shared.warnings.show(WarningKind.NAME_TAKEN.of(name=shared.settings.name))

@@ -25,7 +25,7 @@ Nothing is recorded until the id is decided, so no request is answered under an 
 
 No id is ever removed from the replicated state. Machines that are switched on each morning start at
 different times, and would add new ids every day. So a node whose state has many old ids *defers*
-the new id until it is needed: see `may_defer_id` of `NodeContext`.
+the new id until it is needed: see `IdDeferral`.
 
 If a reply names a replica that this disk did not know, it confirms the id only if it comes in time
 and has all events of the id.
@@ -106,12 +106,14 @@ class ReplicaIdCheck:
         """This process has waited for confirmations beyond `amnesia_check_ms`."""
         is_confirmable = bool(self._unconfirmed) and _NOBODY not in self._unconfirmed
         has_many_ids = len(metadata.released) >= DEFER_FROM_IDS
-        shared.may_defer_id = is_confirmable and has_many_ids and not shared.is_strong
+        if is_confirmable and has_many_ids and not shared.is_strong:
+            shared.id_deferral.begin()
 
     def next_deadline(self, now_ms: int) -> int | None:
         """The present time if a new id is due and the disk has all events of the old id; otherwise
         None."""
-        is_needed = self.has_deferred and self._unconfirmed and not self._shared.may_defer_id
+        is_deferring = self._shared.id_deferral.is_active
+        is_needed = self.has_deferred and self._unconfirmed and not is_deferring
         is_due = is_needed or self._given_up is not None
         return now_ms if is_due and self._shared.disk.is_all_durable else None
 
@@ -152,7 +154,8 @@ class ReplicaIdCheck:
             self.give_up(UNCONFIRMED)
         self._unconfirmed.discard(member)
         replica.on_id_checked(is_confirmed=not self._unconfirmed)
-        self._shared.may_defer_id &= replica.is_id_old
+        if not self._unconfirmed:
+            self._shared.id_deferral.end()
 
     def on_discovery_done(self) -> None:
         """Record that every discovered node has responded or has had time to."""
@@ -163,7 +166,7 @@ class ReplicaIdCheck:
         replica = self._shared.replica
         self._given_up = self._given_up or reason
         replica.give_up_id()
-        self._shared.end_id_deferral()
+        self._shared.id_deferral.end()
         self._abandoned.set(pack_id(replica.id))
 
     def tick(self, now: Now, *, has_waited: bool) -> bool:
@@ -175,14 +178,14 @@ class ReplicaIdCheck:
         ``has_waited`` is true when every reachable member has had time to respond.
         """
         shared = self._shared
-        if shared.is_yielding:
+        if shared.own_name.is_yielding:
             return False
         if shared.replica.state.metadata.is_superseded(shared.replica_id):
             self._replace_superseded(now)
-        if shared.may_defer_id:
+        if shared.id_deferral.is_active:
             self._limit_deferral(now)
-            self.has_deferred |= has_waited and shared.may_defer_id
-        if self._unconfirmed and has_waited and not shared.may_defer_id:
+            self.has_deferred |= has_waited and shared.id_deferral.is_active
+        if self._unconfirmed and has_waited and not shared.id_deferral.is_active:
             self.give_up(UNCONFIRMED)
         if self._given_up is None or not shared.disk.is_all_durable or shared.lot is None:
             return False
@@ -212,7 +215,8 @@ class ReplicaIdCheck:
         is_any_serving = any(member.gates is not None for member in shared.members.alive())
         until_ms = now.mono_ms + (shared.settings.amnesia_check_ms if is_any_serving else DEFER_MS)
         self._defer_until_ms = min(until_ms, self._defer_until_ms or until_ms)
-        shared.may_defer_id = now.mono_ms < self._defer_until_ms
+        if now.mono_ms >= self._defer_until_ms:
+            shared.id_deferral.end()
 
     def _replace_superseded(self, now: Now) -> None:
         """Give up this replica id, because another node has since joined under the same name. This

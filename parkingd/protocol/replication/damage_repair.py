@@ -52,7 +52,7 @@ class DamageRepair:
         self._knows_members = metadata.founding() is not None
         """Whether the list of members has survived the damage. If not, any node may be a donor."""
         self._names = {join.name for join in metadata.names.values()} - {shared.settings.name}
-        self._has_lost_all = WarningKind.DATABASE_DAMAGED in shared.warnings and (
+        self._has_lost_all = WarningKind.DATABASE_DAMAGED in shared.warnings.by_kind and (
             not shared.replica.state.context.replicas()
         )
         """Nothing was readable, so this node joins like a new one, if it finds a member."""
@@ -60,7 +60,7 @@ class DamageRepair:
         """The database was missing, and this node has yet to join or found a lot."""
         has_donor = replay.is_running or self._donors()
         if self._has_lost_all or (shared.replica.is_incomplete and not has_donor):
-            shared.warn(WarningKind.RECORD_INCOMPLETE.of())
+            shared.warnings.show(WarningKind.RECORD_INCOMPLETE.of())
             if self._knows_members:
                 shared.replica.mark_complete()
 
@@ -71,7 +71,9 @@ class DamageRepair:
             shared.disk.on_damaged()
             shared.outbox.notice(Level.ERROR, "database_damaged", reason=fact.reason)
         else:
-            shared.warn(WarningKind.DATABASE_DAMAGED.of(reason=fact.reason, file=fact.file))
+            shared.warnings.show(
+                WarningKind.DATABASE_DAMAGED.of(reason=fact.reason, file=fact.file)
+            )
             shared.outbox.notice(Level.WARNING, "database_rebuilt", file=fact.file)
 
     @property
@@ -85,7 +87,9 @@ class DamageRepair:
     def may_lack_cars(self) -> bool:
         """Whether damage has taken records that no repair has brought back."""
         shared = self._shared
-        return shared.replica.is_incomplete or WarningKind.RECORD_INCOMPLETE in shared.warnings
+        return (
+            shared.replica.is_incomplete or WarningKind.RECORD_INCOMPLETE in shared.warnings.by_kind
+        )
 
     def _donors(self) -> set[str]:
         """The names of the members that may have what is missing here."""
@@ -120,10 +124,10 @@ class DamageRepair:
         is_last_resort = donors <= self._added and (donors or self._knows_members)
         if is_last_resort and not self._replay.is_running:
             self._finish()
-            shared.warn(WarningKind.RECORD_INCOMPLETE.of())
+            shared.warnings.show(WarningKind.RECORD_INCOMPLETE.of())
             return
         if donors:
-            shared.warn(WarningKind.AWAITING_REPAIR.of(names=", ".join(sorted(donors))))
+            shared.warnings.show(WarningKind.AWAITING_REPAIR.of(names=", ".join(sorted(donors))))
         if now.mono_ms >= self._due_ms and (members := self._reachable()):
             self._due_ms, self._tries = now.mono_ms + RETRY_MS, self._tries + 1
             member = members[self._tries % len(members)]
@@ -138,7 +142,7 @@ class DamageRepair:
         lot merges into an older one."""
         shared, lot = self._shared, self._shared.lot
         if lot is not None and founder_of(lot) == shared.replica_id:
-            shared.warn(WarningKind.RECORD_INCOMPLETE.of(), lambda _: shared.lot != lot)
+            shared.warnings.show(WarningKind.RECORD_INCOMPLETE.of(), lambda _: shared.lot != lot)
 
     def _collector(self) -> str | None:
         """The node that collects the records of all others, if every member that could repair this
@@ -184,4 +188,4 @@ class DamageRepair:
     def _finish(self) -> None:
         self._replay.stop()
         self._shared.replica.mark_complete()
-        self._shared.clear_warnings(WarningKind.AWAITING_REPAIR, WarningKind.RECORD_INCOMPLETE)
+        self._shared.warnings.clear(WarningKind.AWAITING_REPAIR, WarningKind.RECORD_INCOMPLETE)

@@ -49,7 +49,7 @@ class Decommissioning:
             and replica not in current
         ]
         is_alive = name == shared.settings.name or (member is not None and member.state is ALIVE)
-        if not is_alive and name in shared.heard_by_others:
+        if not is_alive and name in shared.members.heard_by_others:
             # No message names the member's current replica id here, so its latest join does.
             is_alive, gone = True, list(filter(state.metadata.is_superseded, gone))
         if gone:
@@ -95,7 +95,7 @@ class Decommissioning:
             if (
                 member.ephemeral
                 and member.state is not ALIVE
-                and member.name not in shared.heard_by_others
+                and member.name not in shared.members.heard_by_others
                 and member.last_heard_ms < limit_ms
                 and member.replica in metadata.names
                 and member.replica not in metadata.released

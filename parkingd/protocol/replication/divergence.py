@@ -50,8 +50,8 @@ class Divergence:
     def on_equal(self, member: Member, now: Now) -> None:
         """Note that this member has the same context and the same checksums."""
         had_differed = self._since_ms.pop(member.name, None) is not None
-        if had_differed and self._shared.none_alive(self._since_ms)(now):
-            self._shared.clear_warnings(WarningKind.REPLICAS_DIFFER)
+        if had_differed and self._shared.members.none_alive(self._since_ms)(now):
+            self._shared.warnings.clear(WarningKind.REPLICAS_DIFFER)
 
     def on_different(self, member: Member, now: Now) -> None:
         """Handle a member with the same context but other checksums: if that lasts, warn and
@@ -60,10 +60,10 @@ class Divergence:
         age_ms = now.mono_ms - self._since_ms.setdefault(member.name, now.mono_ms)
         if age_ms < DIFFERING_MS or self._snapshots.is_receiving:
             return
-        if WarningKind.REPLICAS_DIFFER not in shared.warnings:
-            is_over = shared.none_alive([member.name])
+        if WarningKind.REPLICAS_DIFFER not in shared.warnings.by_kind:
+            is_over = shared.members.none_alive([member.name])
             warning = WarningKind.REPLICAS_DIFFER.of(name=member.name)
-            shared.warn(warning._replace(witnesses=(member.name,)), is_over)
+            shared.warnings.show(warning._replace(witnesses=(member.name,)), is_over)
             self._next_repair_ms, self._backoff_ms = 0, BACKOFF_MS_MIN
         if now.mono_ms >= self._next_repair_ms:
             shared.counters["divergences"] += 1

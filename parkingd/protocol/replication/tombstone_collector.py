@@ -128,7 +128,7 @@ class TombstoneCollector:
         absence ends only when the member's events have arrived."""
         shared, replica = self._shared, self._shared.replica
         known = replica.absences.since_ms
-        names = set(shared.absent_nodes().values()) - shared.undiallable_nodes
+        names = set(shared.absent_nodes().values()) - shared.members.undiallable
         names |= known.keys() & {m.name for m in shared.peers_in_lot() if not m.is_synced_since(0)}
         if names != known.keys():
             now_ms = max(shared.clock.cluster_time_ms(now), physical_ms(replica.state.clock.last))

@@ -69,7 +69,7 @@ class ReportChecker:
         witnesses = {it.name for it in node._shared.members.alive()}
         if witnesses <= {it.name for it in self._neighbours(machine)}:
             running = {it.name for it in self._cluster.machines if it.is_up}
-            for name in sorted(node._shared.heard_by_others - running):
+            for name in sorted(node._shared.members.heard_by_others - running):
                 self._note(machine, f"says that others hear {name}, which is down", HEARD_MS)
 
     def _note(self, machine: Machine, statement: str, extra_ms: int = 0) -> None:

@@ -65,7 +65,7 @@ class Views:
         for index in view.members:
             machine = cluster.machines[index]
             assert machine.node is not None
-            if machine.node._shared.may_defer_id:
+            if machine.node._shared.id_deferral.is_active:
                 return cluster.time_ms
             since_ms = max(since_ms, machine.awake_ms)
             now_ms = machine.clock.mono_ms(cluster.time_ms)

@@ -61,7 +61,7 @@ class ModeMonitor:
         modes = (metadata.modes.timetable(it).mode(time) for it in gates)
         self._is_suspended = not time.is_trusted and any(it.source == CLOCK for it in modes)
         kind = WarningKind.TIMETABLE_SUSPENDED
-        shared.replace_warnings((kind,), (kind.of(),) if self._is_suspended else ())
+        shared.warnings.replace((kind,), (kind.of(),) if self._is_suspended else ())
         if time.is_trusted and self._is_synced():
             saved_ms = int.from_bytes(self._reported.value, "big")
             start_ms = shared.clock_offsets.recorded_ms or time.ms - now.mono_ms + self._started_ms

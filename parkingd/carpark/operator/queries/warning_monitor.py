@@ -68,9 +68,9 @@ class WarningMonitor:
 
     def _check_warnings(self, rows: tuple[GateRow, ...], now: Now) -> Assessment:
         shared = self._shared
-        shared.expire_warnings(now)
+        shared.warnings.expire(now)
         if anomalies := shared.replica.state.stays.anomalies:
-            shared.warn(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
+            shared.warnings.show(WarningKind.AMBIGUOUS_ORDER.of(count=len(anomalies)))
             anomalies.clear()
         site = self._status_queries.assess(rows, now)
         logged = set(shared.outbox.warned)
@@ -78,7 +78,7 @@ class WarningMonitor:
             key = warning.identity
             is_notice = warning.kind.severity is Severity.INFO
             if is_notice:
-                shared.clear_warnings(warning.kind)
+                shared.warnings.clear(warning.kind)
             if key not in self._warnings:
                 shared.journal.note_warning("notice" if is_notice else "warning", warning, now)
                 is_due = not is_notice or warning.kind is WarningKind.CONFIGURATION_OVERRIDDEN

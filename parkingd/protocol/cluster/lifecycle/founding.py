@@ -80,7 +80,7 @@ class Founding:
         if shared.is_strong and own is not None:
             assert sender.link is not None
             address = Address(hello.host or sender.link.host, hello.port)
-            shared.warn(
+            shared.warnings.show(
                 WarningKind.LOT_MISMATCH.of(name=sender.name, address=str(address)),
                 lambda _: all(m.lot in (None, shared.lot) for m in shared.members.alive()),
             )
@@ -90,7 +90,7 @@ class Founding:
             shared.outbox.notice(Level.INFO, "lot_joined", lot=theirs.hex())
             self._mint_join(now)
         elif shared.has_lot:
-            shared.warn(WarningKind.LOTS_MERGED.of(name=sender.name))
+            shared.warnings.show(WarningKind.LOTS_MERGED.of(name=sender.name))
             shared.outbox.notice(Level.WARNING, "records_joined", member=sender.name)
         if own is not None and theirs < own:
             shared.replica.belong_to(theirs)
@@ -100,21 +100,22 @@ class Founding:
         lot, so a node that has no lot yet exits before it records any car separately."""
         shared = self._shared
         if shared.has_lot:
-            shared.warn(
+            shared.warnings.show(
                 WarningKind.ADMISSION_MISMATCH.of(address=str(address)),
                 lambda later: later.mono_ms - now.mono_ms >= MISMATCH_MS,
             )
             return
         own = shared.settings.admission
-        shared.outbox.end = Stop(
+        stop = Stop(
             f"the node at {address} uses a different --admission; this node uses {own}",
             "give all nodes of a car park the same --admission: see docs/operate/strong.md",
         )
+        shared.outbox.stop(stop)
 
     def _mint_join(self, now: Now) -> None:
         shared, settings = self._shared, self._shared.settings
         replica = shared.replica
-        is_barred = replica.is_id_old or replica.is_id_given_up or shared.is_yielding
+        is_barred = replica.is_id_old or replica.is_id_given_up or shared.own_name.is_yielding
         if replica.own_seq == 0 and not is_barred:
             # Early in a merge, a node has the id of the other lot, but still its own record.
             founding = replica.state.metadata.founding()

@@ -62,9 +62,6 @@ JOINS_MS: Final = 1_000
 """How long a merge waits for the joins of the other lot. If halved, more merges weigh the lots
 without them. If doubled, a value of the lighter lot may be in force for longer."""
 
-SETTLE_MS: Final = 2_000
-"""How long the settings may still change after the events of the other lot have arrived. The nodes
-of that lot need one round trip to write its values again."""
 SETTLE_MS_MAX: Final = 60_000
 """A merge counts as settled after this time, even if the other lot has disappeared."""
 
@@ -262,8 +259,6 @@ class LotMerge:
         """The lot as it was before a merge; None unless another lot or an unknown replica appeared
         recently."""
         self._is_postponed = False
-        self._settled_ms: int | None = None
-        """When the merge has settled; None until the events of the other lot have arrived."""
         self._first_lot: bytes | None = None
         self._neutral_until_ms = 0
         """Until this time, this node takes no part in merges. A node that meets two lots before it
@@ -285,7 +280,7 @@ class LotMerge:
         if self._before is not None:
             self._before.on_hello(sender, hello, now)
             if self._before.is_merging and self._before.since_ms == now.mono_ms:
-                self._shared.is_merge_settling, self._settled_ms = True, None
+                self._shared.merge_settling.begin()
 
     def _recent(self, now: Now) -> PreMergeState | None:
         before = self._before
@@ -338,20 +333,18 @@ class LotMerge:
         check whether the merge has settled."""
         if self._is_postponed:
             self.reconcile(now)
-        if self._shared.is_merge_settling:
-            self._shared.is_merge_settling = self._is_settling(now)
+        if self._shared.merge_settling.is_active:
+            self._follow_settling(now)
 
-    def _is_settling(self, now: Now) -> bool:
-        before = self._recent(now)
+    def _follow_settling(self, now: Now) -> None:
+        settling, before = self._shared.merge_settling, self._recent(now)
         if before is None or now.mono_ms - before.since_ms >= SETTLE_MS_MAX:
-            return False
+            settling.end()
+            return
         context = self._shared.replica.state.context
         new = before.new_replicas.items()
-        if self._settled_ms is None and all(
-            context.upto(it) >= of.events.upto(it) for it, of in new
-        ):
-            self._settled_ms = now.mono_ms + SETTLE_MS
-        return self._settled_ms is None or now.mono_ms < self._settled_ms
+        has_all_events = all(context.upto(it) >= of.events.upto(it) for it, of in new)
+        settling.advance(now.mono_ms, has_all_events=has_all_events)
 
     def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
         state = self._shared.replica.state

@@ -35,7 +35,7 @@ class PauseRecovery:
     def on_pause(self, gap_ms: int, now: Now) -> None:
         """Handle a gap of ``gap_ms``, more than `pause_guard_ms`, between two calls of the node.
         Call this before anything else."""
-        self._shared.resumed_ms, self._shared.paused_for_ms = now.mono_ms, gap_ms
+        self._shared.last_pause.record(gap_ms, now.mono_ms)
         self._failure_detector.on_pause(now)
         self._gates.on_view_changed(now)
         settings = self._shared.settings

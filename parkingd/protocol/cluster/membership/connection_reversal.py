@@ -151,9 +151,9 @@ class ConnectionReversal:
             if now.mono_ms - at_ms < LEASE_MS
         }
         members = map(self._shared.members.get, self._leases)
-        self._shared.outbox.copies_to = [member.link for member in members if member is not None]
+        self._shared.outbox.copy_publications_to([it.link for it in members if it is not None])
         others = {name for report, _ in self._leases.values() for name in report.others}
-        self._shared.undiallable_nodes = others - {it.name for it in self._shared.members.alive()}
+        self._shared.members.on_undiallable_reported(others)
 
     def _own_warnings(self) -> list[NodeWarning]:
         """One warning for each address of this node that members cannot reach."""
@@ -168,9 +168,9 @@ class ConnectionReversal:
 
     def _show(self, warnings: list[NodeWarning]) -> None:
         shared = self._shared
-        shared.clear_warnings(WarningKind.PORT_UNREACHABLE, WarningKind.OWN_PORT_UNREACHABLE)
+        shared.warnings.clear(WarningKind.PORT_UNREACHABLE, WarningKind.OWN_PORT_UNREACHABLE)
         for warning in warnings:
-            shared.warnings[warning.kind] = (*shared.warnings.get(warning.kind, ()), warning)
+            shared.warnings.add(warning)
             if warning not in self._warnings:
                 shared.outbox.notice(Level.WARNING, warning.kind.code, warning=warning.text)
         self._warnings = warnings

@@ -95,14 +95,14 @@ class ExpectedMembers:
         for name in [name for name in states if states[name] is not ALIVE]:
             states[name] = self._state_by_witnesses(name) or states[name]
         silent = {name for name in states if states[name] in (SUSPECT, DEAD)}
-        if silent := silent - self._shared.heard_by_others:
+        if silent := silent - self._shared.members.heard_by_others:
             states |= dict.fromkeys(silent & self._shared.goodbyes().keys(), LEFT)
         return dict(sorted(states.items()))
 
     def _state_by_witnesses(self, name: str) -> MemberState | None:
         """The state of a node that this node does not hear, derived from what the members report;
         None if they report nothing."""
-        if name in self._shared.undiallable_nodes:
+        if name in self._shared.members.undiallable:
             return ALIVE
         node = self._detector.indirect_nodes.get(name)
         if node is None:

@@ -31,7 +31,7 @@ class IndirectNode:
 
 
 class IndirectNodes:
-    """The indirect nodes, by name. The live ones are also in `NodeContext.heard_by_others`."""
+    """The indirect nodes, by name. The live ones are also in `Members.heard_by_others`."""
 
     def __init__(
         self, shared: NodeContext, sightings: Sightings, is_dead: Callable[[str, int, Now], bool]
@@ -50,7 +50,7 @@ class IndirectNodes:
         """Whether other nodes hear this incarnation, while this node does not."""
         node = self._nodes.get(name)
         if node is None:
-            return name in self._shared.undiallable_nodes
+            return name in self._shared.members.undiallable
         return node.is_alive and node.incarnation == incarnation
 
     def update(self, now: Now) -> None:
@@ -70,7 +70,9 @@ class IndirectNodes:
             elif node.is_alive and self._is_dead(name, node.incarnation, now):
                 node.is_alive = False
         alive = {name for name, node in self._nodes.items() if node.is_alive}
-        self._shared.heard_by_others = alive | self._shared.undiallable_nodes
+        members = self._shared.members
+        if alive or members.undiallable or members.heard_by_others:
+            members.on_sighted(alive)
 
     def _is_missed_here(self, name: str, at_ms: int) -> bool:
         """Whether a heartbeat that another node received at ``at_ms`` shows a broken link. The last

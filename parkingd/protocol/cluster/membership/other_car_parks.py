@@ -92,7 +92,7 @@ class OtherCarParks:
             WarningKind.LOT_MISMATCH.of(name=name, address=str(address))
             for name, address, _ in self._heard.values()
         )
-        self._shared.replace_warnings((WarningKind.LOT_MISMATCH,), warnings)
+        self._shared.warnings.replace((WarningKind.LOT_MISMATCH,), warnings)
 
 
 def _is_equipped(metadata: LotMetadata) -> bool:

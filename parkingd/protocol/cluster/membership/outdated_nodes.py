@@ -57,4 +57,4 @@ class OutdatedNodes:
             WarningKind.MEMBER_OUTDATED.of(name=name, version=version)
             for name, (version, _) in self._heard.items()
         )
-        self._shared.replace_warnings((WarningKind.MEMBER_OUTDATED,), warnings)
+        self._shared.warnings.replace((WarningKind.MEMBER_OUTDATED,), warnings)

@@ -262,7 +262,8 @@ class Peering:
         if isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
             is_unsure = (
-                not self.name_conflicts.is_welcomed or sender.name in self._shared.name_refusals
+                not self.name_conflicts.is_welcomed
+                or sender.name in self._shared.own_name.refused_ms
             )
             if is_unsure or self._listener.awaits_reply(sender.name):
                 self.send_hello(address, now)  # Only a reply shows that the sender admits us.
@@ -471,9 +472,14 @@ class Peering:
         """
         shared = self._shared
         offset_ms = hello.wall_ms - now.mono_ms
-        if shared.resumed_ms is None or now.mono_ms - shared.resumed_ms > BACKLOG_READ_MS:
+        if (
+            shared.last_pause.ended_ms is None
+            or now.mono_ms - shared.last_pause.ended_ms > BACKLOG_READ_MS
+        ):
             return offset_ms
-        return max(offset_ms, min(shared.clock.offset_ms(now), offset_ms + shared.paused_for_ms))
+        return max(
+            offset_ms, min(shared.clock.offset_ms(now), offset_ms + shared.last_pause.length_ms)
+        )
 
     def _announce_newer_members(self, member: Member, now: Now) -> None:
         """Send a new member another hello if members were admitted after the hello that it

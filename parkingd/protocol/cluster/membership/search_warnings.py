@@ -74,15 +74,16 @@ class SearchWarnings:
         present = {warning.kind: warning for warning in self._causes()}
         for kind in [kind for kind in self._since_ms if kind not in present]:
             del self._since_ms[kind]
-            if shared.warnings.pop(kind, None) is not None:
+            if kind in shared.warnings.by_kind:
+                shared.warnings.clear(kind)
                 shared.outbox.notice(Level.INFO, f"{_LOG_EVENTS[kind]}_ended")
         for kind, warning in present.items():
             if now.mono_ms - self._since_ms.setdefault(kind, now.mono_ms) >= WARN_AFTER_MS:
-                if kind not in shared.warnings:
+                if kind not in shared.warnings.by_kind:
                     shared.outbox.notice(
                         Level.WARNING, _LOG_EVENTS[kind], reason=warning.text, hint=warning.remedy
                     )
-                shared.warn(warning)
+                shared.warnings.show(warning)
 
     def _has_found_member(self) -> bool:
         """Whether a member is alive although this node counts as isolated. The warning is then
@@ -94,7 +95,7 @@ class SearchWarnings:
         strangers = [it.address for it in self._table.entries if not it.dialled]
         if strangers and now.mono_ms >= self._next_probe_ms:
             self._next_probe_ms = now.mono_ms + PROBE_INTERVAL_MS
-            self._shared.outbox.outgoing += [Probe(it, is_stranger=True) for it in strangers]
+            self._shared.outbox.outgoing.extend(Probe(it, is_stranger=True) for it in strangers)
 
     def _causes(self) -> Iterator[NodeWarning]:
         """The warnings whose cause is present now."""
