@@ -64,7 +64,8 @@ def can_perform(member: Member, command: LaneCommand) -> bool:
 
 
 def _age_ms(at_ms: int | None) -> int:
-    """The age of a time in a command that was unpacked with the sending time 0."""
+    """Convert a time to its age. The command was unpacked with the sending time 0, so its times are
+    negative."""
     return 0 if at_ms is None else min(-at_ms, WALL_MS_MAX)
 
 
@@ -130,8 +131,9 @@ def new_enter_answer(
 
 
 def _key_at_owner(state: LotState, car: AskToEnter, key: str) -> str:
-    """The key under which the gate's owner has decided, if its answer names none. The owner then
-    has no near match, although this node may have one: one of the two lacks a change."""
+    """The plate key under which the gate's owner has decided, if its answer names none. The owner
+    has then found no similar listed plate. This node may have found one, because one of the two
+    lacks a change of the list."""
     if misread_key(car.partial or car.plate, key) is None:
         return key
     if car.partial:
@@ -183,7 +185,7 @@ def new_request(old: OldDelegatedRequest) -> DelegatedRequest:
 
 
 def old_answer(nonce: int, it: Outcome) -> OldDelegatedAnswer:
-    """The answer for a member of the previous release."""
+    """Convert an outcome to the answer that a member of the previous release reads."""
     if isinstance(it, Failure):
         return OldDelegatedAnswer(nonce, _FAILED, reason=it.code, detail=it.reason, hint=it.hint)
     assert isinstance(it, Change | Entry | Exit | Decision), it
@@ -207,7 +209,8 @@ def old_answer(nonce: int, it: Outcome) -> OldDelegatedAnswer:
 
 
 def new_answer(old: OldDelegatedAnswer, command: LaneCommand) -> DelegatedAnswer:
-    """The answer to this command in the present form. An incomplete one becomes unreadable."""
+    """Convert an old answer to this command to the present form. An incomplete answer becomes an
+    unreadable one."""
     outcome = _outcome_of(old, command)
     return DelegatedAnswer(old.nonce, b"" if outcome is None else lane_codec.pack_outcome(outcome))
 

@@ -207,13 +207,13 @@ def closed() -> Error:
 
 
 def senseless(error: LocalError) -> Refused:
-    """The exception for an invalid request that was never sent."""
+    """Build the exception for an invalid request that was never sent."""
     return Refused("usage", str(error), error.hint)
 
 
 def error_of(error: Error, request: bytes | None = None, doubt: str = "") -> Error:
-    """This error as `Refused` or `NoAnswer`. ``doubt``: describes the effect that the request may
-    have had."""
+    """Convert this error to `Refused` or `NoAnswer`. ``doubt`` describes the effect that the
+    request may have had."""
     code, reason, hint, node = error.code, error.reason, error.hint, error.node
     id_ = None if request is None else request.hex()
     if code not in _UNANSWERED:

@@ -39,7 +39,8 @@ _MISFIT: Final = object()
 
 
 class _OfDataclass:
-    """An attribute that `dataclasses` generates. The first use of one generates them all."""
+    """Stands in for an attribute that `dataclasses` generates. The first use of any such attribute
+    generates them all."""
 
     def __set_name__(self, owner: type, name: str) -> None:
         self._name = name
@@ -150,8 +151,9 @@ def answer_of[T: Record](
 
 @cache
 def _record_reader(kind: Any, is_tolerant: bool) -> _Reader:
-    """A record stores only the fields of its document. It gets the others from its class, unless
-    they have no default there, or a mutable one."""
+    """Build the function that reads a document as this class. A record stores only the fields of
+    its document. It gets the others from its class, unless they have no default there, or a mutable
+    one."""
     declared = _declared(kind)
     readers = {name: (_plain_types(hint), _reader(hint, is_tolerant)) for name, hint, _ in declared}
     needed = [(name, hint, it) for name, hint, it in declared if it is _REQUIRED or it == {}]
@@ -279,7 +281,7 @@ def _time(text: Any) -> object:
 
 
 def _empty(hint: Any) -> object:
-    """The value of a field that cannot be read, and has no default to share."""
+    """The value for a field that cannot be read, and whose class has no immutable default."""
     first, *others = _alternatives(hint)
     if NoneType in others:
         return None

@@ -65,7 +65,8 @@ def misspelt_variables(environ: Mapping[str, str]) -> list[str]:
 
 
 def _resembled(variable: str) -> str:
-    """The suggestion for a variable. The common prefix would make any two names similar."""
+    """Suggest a known variable for a misspelt one. The common prefix is ignored, because it would
+    make any two names similar."""
     names = (it.removeprefix(_PREFIX) for it in _VARIABLES)
     near = difflib.get_close_matches(variable.removeprefix(_PREFIX), list(names), 1, 0.8)
     return f" (did you mean {_PREFIX}{near[0]}?)" if near else ""
@@ -118,8 +119,9 @@ def file_layer(path: str, environ: Mapping[str, str]) -> tuple[dict[str, object]
 
 
 def _key_lines(text: str) -> defaultdict[str, list[int]]:
-    """The numbers of the lines that begin with each key, because tomllib reports none. A line of a
-    table or of a string counts too, so only a key with a single line has a certain place."""
+    """The numbers of the lines that begin with each key, because tomllib reports none. Lines inside
+    tables and strings are counted too, so the place of a key is certain only if it has a single
+    line."""
     lines = defaultdict(list)
     for number, line in enumerate(text.split("\n"), 1):
         if found := _FIRST_KEY.match(line):

@@ -176,8 +176,8 @@ class Settings:
         return self._located(key, text, is_created=is_created)
 
     def _located(self, key: str, text: str, *, is_created: bool) -> Path:
-        """A relative path in the file is looked up in the working directory, and then beside the
-        file. A new path is created in the working directory."""
+        """Resolve a relative path from the configuration file. It is looked up in the working
+        directory, and then beside the file. A new path is created in the working directory."""
         here = Path(text).absolute()
         beside = self._folder / text if self._folder and self._in_file(key) else here
         if os.path.realpath(beside) == os.path.realpath(here):

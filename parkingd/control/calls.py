@@ -47,7 +47,7 @@ CLIENT_WATCH_S: Final = 0.05
 
 
 class RequestArrival(NamedTuple):
-    """The arrival of a request whose client has an unknown deadline."""
+    """When a request arrived, for a client whose deadline is unknown."""
 
     at_ms: int
     """When the request arrived, by `clock.boot_ms`."""

@@ -25,7 +25,8 @@ _CONSEQUENCES: Final = frozenset(
         WarningKind.AWAITING_SHARE,
     )
 )
-"""The warnings about members that do not respond. Their usual remedies would repair nothing."""
+"""The warnings about members that do not respond, which an isolation causes. Their usual remedies
+would repair nothing."""
 
 
 class IsolationSwitch:

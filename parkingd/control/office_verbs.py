@@ -55,7 +55,7 @@ class OfficeVerbs:
         self._site = site
         self._pictures = pictures or Pictures()
         self._is_overdue = False
-        """Whether the store has answered nothing since a query was given up."""
+        """Whether a query has timed out, and the store has answered nothing since."""
 
     def overview(self, handle: int) -> None:
         """Serve the verb ``office``."""

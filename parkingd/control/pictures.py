@@ -55,7 +55,7 @@ class Picture:
     gate: int = 0
     plate: str = ""
     lines: frozenset[tuple[str, str]] = frozenset()
-    """The plates and request ids that a line about its car may have."""
+    """The plates and request ids by which a journal line about this picture's car is recognised."""
     is_denial: bool = False
     is_repeat: bool = False
     """Whether the picture probably shows the same car as the previous one. Such a picture has no

@@ -32,7 +32,7 @@ class AccessFeed:
         self.make_link: Callable[[str], str] = lambda _: ""
         """Returns the link that sets the password of the account with this id."""
         self.cluster_secret = secrets.token_bytes()
-        """The key from which tokens are derived. The daemon sets that of its cookie."""
+        """The key from which tokens are derived. The daemon sets it to the key of its cookie."""
 
     def update(self, access: Access) -> None:
         """Pass on the current tokens and accounts. Call this before the node's replies are sent."""

@@ -50,7 +50,8 @@ class NodeDriver:
         self._pace = Pace()
         self._rest_until_ms = 0
         self._step_seq: int | None = None
-        """The last event of a step of background work that has not ended yet."""
+        """The seq of the last event that the current step of background work has minted, until the
+        step ends."""
 
     def start(
         self,
@@ -167,7 +168,8 @@ class NodeDriver:
 
     def _begin_step(self) -> None:
         """Let the node do one step of background work: see `system.pace`. The step ends when its
-        events are on the disk. So the rest also covers what the step costs the other nodes."""
+        events are on the disk. So the pause after it also covers what the step costs the other
+        nodes."""
         self._pace.begin_step()
         while self._pace.has_time and self.node.background.is_pending(now := read_now()):
             self.node.work(now)

@@ -17,13 +17,13 @@ from parkingd.storage.past_reader import PastReader
 from parkingd.system.clock import read_now
 
 READ_S: Final = 2.5
-"""The time that the read gets under the default timeout. A program that sets no timeout may still
-give up after 5 s, and the read waits while an import is counted."""
+"""The time for the read of the journal under the default timeout. A program that sets no timeout
+may still give up after 5 s, and the read waits while an import is counted."""
 
 
 def read_timeout_s(request_s: float) -> float:
-    """The part of a request's time that the read gets. It is at most half, so that a slow disk does
-    not prevent the erasure."""
+    """The part of a request's timeout that the read of the journal may use. It is at most half, so
+    that a slow disk does not prevent the erasure."""
     return min(request_s / 2, max(READ_S, request_s / 8))
 
 

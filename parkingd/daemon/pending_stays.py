@@ -21,7 +21,7 @@ async def record_pending_stays(store: SqliteStore, node: Node, calls: NodeCalls)
 
 
 async def _try_to_record(pending: list[bytes], node: Node, calls: NodeCalls) -> bool:
-    """Returns whether the record has all these stays."""
+    """Record these stays if possible. Returns whether the replicated state now has all of them."""
     try:  # Only the whole record shows which cars have left.
         await calls.call("wait", {"conditions": [["synced", 1, False]]})
     except Error:

@@ -1,4 +1,4 @@
-"""What the node learns of a camera's message, to log it and to show it in `cameras`."""
+"""Describes each message of a camera for the node, which logs it and shows it in `cameras`."""
 
 from collections.abc import Mapping
 from typing import Final
@@ -43,7 +43,8 @@ _CLASSES: Final[Mapping[str, type[CarAnswer]]] = {
 
 
 def car_answer(document: Document) -> CarAnswer:
-    """The answer as the class of its kind. Nothing is raised, because the car is recorded."""
+    """Convert the node's answer about a car to its class. Nothing is raised, because the car is
+    recorded already."""
     return answer_of(_CLASSES.get(document.get("kind", ""), Change), document, is_tolerant=True)
 
 

@@ -20,7 +20,7 @@ from parkingd.protocol.api.facts import DevicesConfigured, Fact, MachineWarnings
 from parkingd.protocol.api.node_warnings import WarningKind
 
 RESEAL_MS: Final = 10_000
-"""How long the node may take to record passwords that were sealed anew, before the next try."""
+"""How long to wait for the node to record passwords that were sealed anew, before trying again."""
 
 
 class DeviceFeed:
@@ -49,7 +49,7 @@ class DeviceFeed:
         self._resealed: dict[str, str] = {}
         self._reseal_timer: asyncio.Handle | None = None
         self.devices = NO_DEVICES
-        """What the subscribers were last given."""
+        """The devices that the subscribers were last given."""
 
     def subscribe(self, update: Callable[[Devices], None]) -> None:
         """Have this called at each change, after the cameras have their readers."""

@@ -104,7 +104,7 @@ def _tables(text: str) -> Iterator[tuple[str, Any]]:
 
 
 def _check_cameras(devices: Devices) -> Iterator[str]:
-    """Raises an error for a camera that cannot work, and yields warnings."""
+    """Check the cameras. Raises an error for one that cannot work, and yields warnings."""
     for name, table in devices.cameras.items():
         camera = read_replicated_camera(name, table)
         where = place_of_camera(name)
@@ -141,7 +141,8 @@ def _check_authorities(devices: Devices) -> None:
 
 
 def _check_topics(devices: Devices) -> Iterator[str]:
-    """Refuses what cannot connect, and warns of cameras that take each other's messages."""
+    """Check the MQTT topics. Refuses a device that cannot connect, and warns of cameras that would
+    take each other's messages."""
     takers: dict[str, str] = {}
     for name, table in devices.cameras.items():
         where = place_of_camera(name)

@@ -23,7 +23,8 @@ from parkingd.storage.history.journal import ReplySink, line_document
 from parkingd.system.request_errors import fail_request
 
 REPLAYS_MAX: Final = 3
-"""A replay may take seconds, and continues when its client has gone."""
+"""The maximum number of concurrent replays. A replay may take seconds, and continues when its
+client has gone."""
 
 
 class PastReader:

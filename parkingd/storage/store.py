@@ -81,10 +81,11 @@ QUICK_S: Final = 1.0
 """A disk that hung has recovered when a commit takes no longer than this."""
 
 LONG_JOB_S: Final = 0.25
-"""A job is long after this much processor time. A page of copied lines takes less."""
+"""A job counts as long once it has used this much processor time. A page of copied lines takes
+less."""
 
 FINISH_SHARE: Final = 0.8
-"""The part of the time for closing that erasures and scrubs may use."""
+"""The fraction of the timeout of `close` that erasures and scrubs may use."""
 
 _ERASE: Final = "erase the plate from the journal"
 
@@ -104,7 +105,7 @@ class _Work[T]:
     start: Callable[[History], Steps[T]]
     on_done: Callable[[T | StorageError], None]
     is_background: bool = False
-    """No client waits for it."""
+    """Whether no client waits for the work."""
     adds_copies: bool = False
     begun: tuple[History, Steps[T]] | None = None
     cpu_s: float = 0.0
@@ -113,7 +114,7 @@ class _Work[T]:
 
 @dataclass(frozen=True, slots=True)
 class _Damage:
-    """The copy of a backup has shown that this database is damaged."""
+    """Reports that the copy for a backup has shown this database to be damaged."""
 
     database: Database
     reason: str
@@ -130,7 +131,7 @@ class SqliteStore:
         self.pending = database.pending
         """The packed stays of an unfinished merge: see `migrations.unfinished_merge`."""
         self.journal_days: int | None = None
-        """See `history.retention`."""
+        """For how many days journal lines are kept: see `history.retention`."""
         self._database = database
         self._data_dir = data_dir
         self._on_fact = on_fact
@@ -249,7 +250,7 @@ class SqliteStore:
         self._queue.put(_Work(what, lambda it: it.answer(query), on_done, is_background, is_take))
 
     def finish_erasures(self, on_done: OnErased) -> None:
-        """Finish the erasures of the submitted batches without rests. ``on_done`` is called as for
+        """Finish the erasures of the submitted batches without pauses. ``on_done`` is called as for
         `read_journal`, with None when no line has their plates."""
         self._queue.put(_Work(_ERASE, _finish_erasures, on_done))
 

@@ -64,7 +64,8 @@ class Forwarding:
         self._relayed: deque[int] = deque()
         """The nonces of the latest requests of other nodes."""
         self._unanswered: dict[int, tuple[int, int]] = {}
-        """Gate -> since when clients have waited for its owner, and when one last waited."""
+        """For each gate whose owner does not respond: when clients began to wait, and when one last
+        waited."""
 
     # --- requests of this node's clients ---------------------------------------------------
 

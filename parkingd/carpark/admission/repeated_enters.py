@@ -48,11 +48,13 @@ class _Denied(NamedTuple):
     passage: bytes
     mono_ms: int
     shown: str | None
-    """The plate in the journal line of this denial, which may be that of an earlier reading."""
+    """The plate in the journal line that shows this denial. That line may be from an earlier
+    reading."""
 
 
 class RepeatedEnters:
-    """The cars at the barriers for which this node decides."""
+    """Remembers the last car at each gate that this node serves, and recognises its further
+    readings."""
 
     def __init__(self, shared: NodeContext, rereads: Rereads, waiting_cars: WaitingCars) -> None:
         self._shared = shared
@@ -129,7 +131,8 @@ class RepeatedEnters:
         return denied.plate if is_same and car.listed is None else None
 
     def refusal(self, car: PendingEnter, now: Now) -> Refusal | None:
-        """Why a car that is not new is denied, apart from the rules for its plate."""
+        """The refusal of a repeated reading, apart from the rules for its plate: its passage has
+        ended, or its corrected plate has no right to the space that the first reading took."""
         state, stay = self._shared.replica.state, car.own_stay
         if stay is None:
             hint = "this car has since backed out or left; a new arrival needs a new passage id"

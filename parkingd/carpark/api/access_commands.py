@@ -34,7 +34,7 @@ class AddToken(Attributed):
     token: str = field(default="", repr=False)
     in_file: tuple[Grant, ...] = ()
     request: bytes | None = field(default=None, repr=False)
-    """The daemon derives ``token`` from it, so no event may carry it."""
+    """The request id. The daemon derives ``token`` from it, so no event may carry it."""
 
 
 @frozen

@@ -39,7 +39,8 @@ WALL_MS_MAX: Final = 2**48 - 1
 PASSAGE_LENGTH_MAX: Final = 128
 
 PLATE_CANDIDATES_MAX: Final = 9
-"""How many candidates count beside a camera's best reading. No greater number was measured."""
+"""The maximum number of candidate plates that count beside a camera's best reading. No greater
+number was measured."""
 
 CURSOR_PATTERN: Final = r"^([0-9]{1,15})\.([0-9a-f]{16})\.(-?[0-9]{1,18})$"
 
@@ -194,8 +195,8 @@ def _plate(value: object, where: str) -> str:
 
 
 def _plate_read(value: object, where: str) -> str:
-    """The plate of a car at a gate. An invalid one counts as an unreadable car, but an empty one is
-    rather an unset variable."""
+    """Check the plate of a car at a gate. An invalid plate counts as an unreadable car. An empty
+    one is refused, because it probably comes from an unset variable."""
     plate = _plate(value, where)
     if not plate.partition(REGION_MARK)[0].strip():
         hint = f"for a car without a readable plate, give --no-plate, or the plate {NO_READING}"
@@ -224,7 +225,7 @@ def _reason(value: object, where: str) -> str:
 
 
 def _label(value: object, length_max: int, refusal: str) -> str:
-    """Printable words with one space between them."""
+    """Check a label, and reduce it to printable words with one space between them."""
     name = " ".join(value.split()) if isinstance(value, str) else None
     if name is None or len(name) > length_max or not name.isprintable():
         raise UsageError(
@@ -255,7 +256,7 @@ def _name(length_max: int) -> Text:
 def parsed_text(
     parse: Callable[[str], str], example: str, length_max: int = TEXT_LENGTH_MAX
 ) -> Text:
-    """A text that ``parse`` makes canonical, or refuses with a ValueError."""
+    """Declare a text that ``parse`` makes canonical, or refuses with a ValueError."""
 
     def check(value: object, where: str) -> str:
         try:
@@ -269,7 +270,8 @@ def parsed_text(
 def typed_text(
     parse: Callable[[str], object], example: str, length_max: int = TEXT_LENGTH_MAX
 ) -> Text:
-    """A text that ``parse`` accepts. It stays as it was typed, for a later step."""
+    """Declare a text that ``parse`` must accept. The value stays as it was typed, for a later
+    step."""
 
     def unchanged(text: str) -> str:
         parse(text)

@@ -70,7 +70,7 @@ class CameraView(NamedTuple):
     is_assumed: bool = False
     """The lane has two directions, and the message states none."""
     is_beside: bool = False
-    """The message has other cars, so a similar plate is no second reading."""
+    """Whether the message has other cars too. A similar plate is then no second reading."""
     is_broadcast: bool = False
     """Every node gets the message, and it has no id: see `lanes.broadcasts`."""
     candidates: tuple[TypedPlate, ...] = ()
@@ -133,7 +133,8 @@ class AskToEnter:
     denied plate."""
     by: str = ""
     read_ms: PastMonoMs | None = None
-    """The monotonic time from which the pulse for this car counts; `Node.submit` sets it."""
+    """The monotonic time of the reading, from which the time limit for this car's pulse counts.
+    `Node.submit` sets it."""
     view: CameraView | None = None
     earlier: Earlier = NEW_CAR
     partial: TypedPlate = ""
@@ -155,7 +156,8 @@ class BackOut:
     passage: Passage | None = None
     by: str = ""
     is_entry: bool | None = None
-    """The direction of the camera, whose records alone are withdrawn; None: either."""
+    """The direction of the camera. Only an entry, or only an exit, is then withdrawn; None:
+    either."""
 
 
 @frozen
@@ -506,7 +508,7 @@ class ListPlate(Attributed):
     replaces_all: bool = False
     """Whether the plate's other entries of this kind are removed."""
     keeps_rest: bool = False
-    """Whether the row is a new entry in any case."""
+    """Whether the row always adds a new entry, and changes none."""
     only_group: str = ""
     """Add a booking of this group. ``period_ms`` then names a booking that it replaces."""
     request: bytes | None = None
@@ -526,7 +528,7 @@ class ListPlates(Attributed):
 
     rows: tuple[ListRow, ...]
     all_or_none: bool = False
-    """Whether a row that fails keeps all others from being stored."""
+    """Whether one failing row prevents all rows from being stored."""
 
 
 @frozen
@@ -539,7 +541,8 @@ class UnlistPlate(Attributed):
     only_group: str = ""
     """Cancel only this group's booking that asked for exactly that start."""
     is_exact: bool = False
-    """Whether the entries of the same text with or without a region stay."""
+    """Whether only this exact key is meant, so that entries of the same text with or without a
+    region stay."""
     group: str | None = None
     """Remove only the tickets of this group."""
 
@@ -581,7 +584,7 @@ class ForgetPlate(Attributed):
     """How many lines of the journal have the plate, up to `LINES_MAX`. The daemon counts them,
     because the node reads no disk. None: the number is not known."""
     moved: tuple[str, ...] = ()
-    """The plates from or to which these lines say that its entry was moved."""
+    """The other plates that, according to these lines, its entry was moved from or to."""
 
 
 @frozen
@@ -682,7 +685,7 @@ class ReadJournal(NamedTuple):
     wait_s: int
     filter: LineFilter
     cursor: Cursor | None = None
-    """Takes the place of ``after``."""
+    """The reader's position in a form that every node understands. It replaces ``after``."""
 
 
 class ReadGroupReport(NamedTuple):
@@ -774,7 +777,8 @@ Direct = (
     | TryCamera
     | ReadVersion
 )
-"""Performed by the daemon itself: they concern its disk and software, not the node."""
+"""The commands that the daemon performs itself, because they concern its disk and software rather
+than the node."""
 
 # --- the table -----------------------------------------------------------------------------------
 
@@ -959,8 +963,8 @@ def _rule(rule: registers.Rule) -> Verb:
 
 
 def _prepare_reading(fields: Fields) -> Fields:
-    """Combine the arguments of a reading into its `CameraView` and its `Passage`. A passage id that
-    is text is unique at its gate. One that is bytes is unique in the lot."""
+    """Combine the arguments of a reading into its `CameraView` and its `Passage`. A passage id
+    given as text is unique at its gate, and one given as bytes is unique in the lot."""
     camera = fields.pop("camera", None)
     flags = {it: bool(fields.pop(it, None)) for it in _VIEW_FLAGS}
     candidates = cast("tuple[str, ...]", fields.pop("candidates", ()))

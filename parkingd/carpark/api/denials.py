@@ -47,13 +47,13 @@ WARNING_MISREAD_EXIT: Final = "misread_exit"
 
 
 def kept_for_groups(kept: KeptSpaces) -> str:
-    """Why a lot with free spaces is full for a car outside these groups. The text fits in a reply
-    to another node for any number of groups."""
+    """The hint that says why a lot with free spaces is full for a car outside these groups. The
+    text fits in a reply to another node for any number of groups."""
     what = "1 free space is" if kept.spaces == 1 else f"{kept.spaces} free spaces are"
     return f"{what} kept for {kept.first if kept.groups == 1 else f'{kept.groups} groups'}"
 
 
 def kept_for(name: str, spaces: int) -> str:
-    """Why a lot with free spaces is full for this car."""
+    """The hint that says that free spaces are reserved for this unreachable member."""
     what = "1 space is" if spaces == 1 else f"{spaces} spaces are"
     return f"{what} kept for {name}, which is unreachable"

@@ -43,7 +43,7 @@ DROP: Final = "drop"
 """The values of `ListRow.change`."""
 
 _REQUIRED_TERMS: Final = 5
-"""A row of `list_rows` has either no term, or at least this many."""
+"""A row of `list_rows` has either no term at all, or at least this many."""
 _ROW_DEFAULTS: Final[tuple[object, ...]] = ([], "", "", False, False)
 """What may follow the terms in such a row: ``keeps``, the `ROW_ARGUMENTS`, and ``merge``."""
 _CHANGE: Final = Choice(("", ADD, DROP))
@@ -65,7 +65,7 @@ class ListRow(NamedTuple):
     keeps: tuple[str, ...] = ()
     """The fields of `Ticket` that keep their present value."""
     merges: bool = False
-    """Whether the row also names the tickets that have expired or not begun."""
+    """Whether the row also matches the tickets that have expired or not begun."""
     change: str = ""
     """`ADD` or `DROP`: the row is exactly the entry to add or to remove."""
     is_booking: bool = False

@@ -31,7 +31,7 @@ _LIST_LENGTH_MAX: Final = 1_000
 
 
 def _rows(text: str) -> tuple[Terms, ...]:
-    """The rows of a text of hours, of rows, or of `NO_HOURS`. Raises ValueError."""
+    """Parse a text of hours, of several rows, or `NO_HOURS`. Raises ValueError."""
     if text.strip().lower() == NO_HOURS:
         return ()
     if not names_days(text):

@@ -33,7 +33,7 @@ _FOR_LANES: Final = {
     PERMIT_IN_USE: "another car of the permit is inside",
     VISITOR_OF_PERMIT: "another car of the permit is inside; admitted as a visitor",
 }
-"""What a lane gets instead of the sentence with each code."""
+"""For each code: the sentence that a lane gets instead."""
 
 
 def just_read(other: str) -> str:
@@ -87,8 +87,8 @@ def admitted_as_visitor(why: str) -> str:
 
 
 def _values_of(sentences: Iterable[str], *codes: str) -> Iterator[dict[str, str]]:
-    """The values of each sentence that has one of these codes. Those that another node has left out
-    are empty."""
+    """The values of each sentence that has one of these codes. A value that another node has left
+    out is empty."""
     for it in sentences:
         if isinstance(it, Coded) and it.code in codes:
             yield {name: str(it.values.get(name, "")) for name in ("plate", "reading", "command")}

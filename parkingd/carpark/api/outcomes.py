@@ -227,7 +227,7 @@ class Lot(Outcome):
     """The groups that have a limit."""
 
     def with_disk_warning(self, warning: str) -> Self:
-        """See `Outcome`."""
+        """Add the warning to this answer's list of warnings."""
         return replace(self, warnings=tuple(dict.fromkeys((*self.warnings, warning))))
 
 
@@ -267,7 +267,7 @@ class Vehicle(Outcome):
     gone: GoneRows = ()
 
     def with_disk_warning(self, warning: str) -> Self:
-        """See `Outcome`."""
+        """Add the warning to this answer's list of warnings."""
         return replace(self, warnings=tuple(dict.fromkeys((*self.warnings, warning))))
 
 
@@ -298,7 +298,7 @@ TermsRow = tuple[int, int | None, str, str, str, str]
 
 
 _Column = Annotated[tuple[tuple[object, ...], ...], Form.ROWS, Key("", omit_empty=True)]
-"""Values that only some rows have. Each item begins with the index of its row."""
+"""A column whose values only some rows have. Each item begins with the index of its row."""
 
 
 class Outlook(NamedTuple):
@@ -588,7 +588,7 @@ class DeviceChangeList(Outcome):
 
     @property
     def is_recorded(self) -> bool:
-        """See `Outcome`."""
+        """Whether the change was made, and was not only a dry run."""
         return not self.dry_run
 
 

@@ -85,7 +85,8 @@ class PassageRecording:
         return outcome if warnings == outcome.warnings else replace(outcome, warnings=warnings)
 
     def _partner_read(self, text: str, key: str) -> str | None:
-        """The key of the reading ``text``, if its exit is recorded under the stand-in ``key``."""
+        """If a plate's exit was recorded under the tag of the same holder (``key``), or the
+        reverse: the key of what was read. Otherwise None."""
         reading = misread_key(text, key)
         if reading is None or reading in UNREAD_WORDS or is_tag(reading) == is_tag(key):
             return None

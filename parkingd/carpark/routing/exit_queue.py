@@ -106,7 +106,8 @@ class ExitQueue:
         boot = shared.settings.boot or str(shared.incarnation)
         self._boot = blake2b(boot.encode(), digest_size=REQUEST_ID_BYTES).digest()
         self._recordable_ms: int | None = None
-        """Since when the queued exits could have been recorded, in monotonic milliseconds."""
+        """Since when a quorum has been available for the queued exits, in monotonic
+        milliseconds."""
 
     @property
     def count(self) -> int:

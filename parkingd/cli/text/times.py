@@ -56,7 +56,7 @@ def is_local_time(text: str) -> bool:
 
 
 def parse_start(flag: str, text: str, now_ms: int) -> int:
-    """Like `parse_end`, but a date means the start of that day."""
+    """Parse a start time like `parse_end`, except that a date means the start of that day."""
     word = text.strip().lower()
     is_day = word in _DAYS_AGO or _DAY.fullmatch(word)
     return (parse_time if is_day else parse_end)(flag, text, now_ms)

@@ -43,7 +43,7 @@ _OTHER_CHECKSUM: Final = "5d31c20ab1e64f8f9a7f2b6c04e1d733"
 
 _ARRIVALS: Final = (0, 1, 0, 1, 2, 1, 3, 2, 4, 3, 5, 4, 6, 5, 7, 6, 5, 6, 4, 5, 3, 4, 2, 3, 2, 1, 2)
 _DEPARTURES: Final = (1, 0, 0, 1, 0, 0, 1, 0, 1, 0, 0, 1, 0, 1, 1, 0, 2, 1, 2, 1, 2, 3, 2, 1, 2, 3)
-"""The number of cars in each ten seconds, until half a minute ago."""
+"""The number of cars that have left in each interval of ten seconds, up to half a minute ago."""
 
 _LEVELS: Final = (
     *(88, 93, 97, 99, 94, 78, 61, 48, 36, 27, 21, 17, 15),

@@ -46,31 +46,31 @@ TRIO_ROWS: Final = 3
 """A panel shows this many rows, enough for three nodes, before it gives room to its footer."""
 
 TRIO_HEIGHT: Final = 5
-"""The height of a panel with three nodes. The replicas get it first, and then the members, so that
-the smallest window shows a partition."""
+"""The height of a panel with three nodes. The replicas get this height first, and then the members,
+so that even the smallest window shows a partition."""
 
 REPLICAS_HEIGHT: Final = 7
 """The height of the replicas of three nodes with their footer."""
 
 EVENTS_HEIGHT_MIN: Final = 2
-"""The events have no column headings."""
+"""The minimum height of the events, which need no line for column headings."""
 
 GATES_HEIGHT: Final = 6
 """The height of the four default gates, which stand beside the members. They get their height after
 the members and the replicas."""
 
 DAY_ROOM: Final = 24
-"""The number of lines below the lot from which the 24-hour curve is shown."""
+"""The 24-hour curve is shown if at least this many lines are free below the lot."""
 DAY_FRACTION: Final = 0.3
 """The fraction of the lines below the lot that the 24-hour curve takes."""
 DAY_HEIGHT_MAX: Final = 19
 """The maximum height of the 24-hour curve. A taller curve adds no information."""
 
 STAYS_ROOM: Final = 24
-"""The height of the stacked layout from which the stays get a panel of their own."""
+"""In the stacked layout, the stays get a panel of their own from this height on."""
 
 LOT_HEIGHT: Final = 3
-"""The title of the lot, its bar and its sparklines."""
+"""The height of the lot's panel: its title, its bar and its sparklines."""
 
 HEIGHT_MAX: Final = 10_000
 """The height of a frame that is printed in full."""
@@ -248,7 +248,7 @@ def _two_column_widths(width: int) -> dict[Panel, int]:
 
 
 def _heights(room: int, asked: Mapping[Panel, int], ui: Ui) -> list[int]:
-    """The heights of panels above each other, from their preferred heights."""
+    """Compute the heights of stacked panels from their preferred heights."""
     least = dict.fromkeys(asked, PANEL_HEIGHT_MIN)
     if Panel.EVENTS in least:
         least[Panel.EVENTS] = EVENTS_HEIGHT_MIN
@@ -318,8 +318,8 @@ def _panel(
 
 
 def _visible_rows(drawing: Drawing, room: int) -> int:
-    """The number of rows that are shown in ``room`` lines. The line about further rows takes the
-    place of a row, and is not spent on a single one."""
+    """The number of rows that are shown in ``room`` lines. The line that mentions further rows
+    replaces a row, so it is not used if only one row is left over."""
     total, least = drawing.rows.total, min(room, TRIO_ROWS)
     visible = max(room - len(drawing.foot), least)
     if drawing.more is None or total <= visible:

@@ -59,8 +59,8 @@ class Traffic:
     ends_ms: int
     """When the last minute ends."""
     grown: tuple[int | None, ...]
-    """The growth in occupancy since the end of each minute, oldest minute first; None: not
-    known."""
+    """For each minute, oldest first: by how much the occupancy has grown since its end; None if
+    that is not known."""
     gates: tuple[CarsAtGate, ...]
     """The gates with cars, by number."""
     peak_excess: int = 0

@@ -18,12 +18,13 @@ class AddressedNodes:
         return self._endpoint
 
     def is_watched(self, _endpoint: Endpoint, /) -> bool:
-        """Always true: see `ControlClient.is_current`."""
+        """Always True, because the connections themselves notice that a node was passed over: see
+        `ControlClient.is_current`."""
         return True
 
     def pass_over(self, _endpoint: Endpoint, /) -> None:
         """Do nothing, because a slow answer is no reason to leave a node that answers probes."""
 
     def sides(self, _names: Collection[str], /) -> list[Side]:
-        """None, because a member's name does not tell its address."""
+        """Return no answers, because the address of a member cannot be derived from its name."""
         return []

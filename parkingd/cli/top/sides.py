@@ -28,7 +28,8 @@ class Side(NamedTuple):
 
 
 def combined(watched: ReplicaList, sides: Sequence[Side]) -> ReplicaList:
-    """The watched node's answer, with each other side's own row."""
+    """Replace rows in the watched node's answer with the rows that the other sides report about
+    themselves."""
     others = {
         answer.node: answer
         for _, answer in sides
@@ -60,7 +61,8 @@ def combined(watched: ReplicaList, sides: Sequence[Side]) -> ReplicaList:
 
 
 def cars_by_node(replicas: ReplicaList, sides: Sequence[Side]) -> dict[str, int]:
-    """The cars that each side counts inside. A node with the checksum of a side has its cars."""
+    """The number of cars inside, by node. A node that has the same checksum as a side has that
+    side's number."""
     cars = {status.node: status.lot.inside for status, _ in sides if status.lot is not None}
     current = [row for row in replicas if row.root and row.member_state in ("alive", CUT_OFF)]
     by_checksum = {row.root: cars[row.name] for row in current if row.name in cars}
@@ -68,7 +70,8 @@ def cars_by_node(replicas: ReplicaList, sides: Sequence[Side]) -> dict[str, int]
 
 
 def _is_comparable(other: ReplicaList, watched: ReplicaList) -> bool:
-    """False if the other side's sum of old ids may include a node that the watched one lists."""
+    """Whether the two answers can be compared. They cannot if the other side's sum of old ids may
+    include a node that the watched one lists."""
     lists_all = {row.name for row in watched} <= {row.name for row in other}
     return lists_all or other.old_ids <= watched.old_ids
 
@@ -86,7 +89,8 @@ def _present_ids(watched: ReplicaList, others: Sequence[ReplicaList]) -> dict[st
 
 
 def _with_ids(answer: ReplicaList, ids: Mapping[str, str]) -> ReplicaList:
-    """The answer with the events of all other replica ids under `OLD_IDS`."""
+    """Rewrite the answer so that the events of all replica ids other than ``ids`` count under
+    `OLD_IDS`."""
     former = {row.name for row in answer if ids.get(row.name) != row.replica}
     if not former:
         return answer
@@ -111,7 +115,8 @@ def _known_events(answer: ReplicaList) -> Counter[str]:
 
 
 def _lacking(row: Replica, unseen: Counter[str], origins: Sequence[str]) -> Replica:
-    """The row with the events added that its side does not know of. No node lacks its own."""
+    """Add to the row's missing events those that its side does not know of. No node lacks its own
+    events."""
     if row.state == ReplicaState.UNKNOWN:
         return row
     missing = Counter(row.missing) + unseen

@@ -88,7 +88,7 @@ def _age(row: Replica) -> tuple[str, str]:
 
 
 def _style_of_lag(row: Replica) -> str:
-    """A stopped node is expected to fall behind."""
+    """The style for a node that lacks events. A stopped node is expected to fall behind."""
     return "dim" if words.absence(row) == words.STOPPED else "warn"
 
 

@@ -35,7 +35,7 @@ class NodeChoice(NamedTuple):
         return f"{text} (isolated: {', '.join(self.isolated)})" if self.isolated else text
 
     def next(self) -> NodeChoice:
-        """The choice of the following node, or else of the first."""
+        """Choose the next node by name, or the first one after the last."""
         following = (self.among.index(self.daemon) + 1) % len(self.among)
         return self._replace(daemon=self.among[following])
 

@@ -78,7 +78,8 @@ CODE_PROTOCOL_VERSION: Final = "protocol_version"
 _REQUEST_ID_UNKNOWN: Final = {
     f"{it}: unknown argument 'request'" for it in ("list_add", "token_add")
 }
-"""How a daemon of the previous release refuses these writes. It gets them without their id."""
+"""The refusals with which a daemon of the previous release rejects the request id of these writes.
+They are then sent without it."""
 
 
 class ControlClient:
@@ -118,7 +119,8 @@ class ControlClient:
 
     @property
     def is_current(self) -> bool:
-        """False once any connection of this endpoint has passed over this node."""
+        """Whether this node is still the one in use. It is not once any connection of the endpoint
+        has passed over it."""
         return self._connection.is_current
 
     def pass_over(self) -> None:
@@ -131,8 +133,8 @@ class ControlClient:
         self._connection.close()
 
     def is_usable(self) -> bool:
-        """False once the connection has closed, as it does when the daemon exits, or its node was
-        passed over."""
+        """Whether the connection can carry another request. It cannot once it has closed, as when
+        the daemon exits, or once its node was passed over."""
         for _ in range(RECEIVE_FRAMES_MAX):  # EOF is seen only after the pending replies.
             if not self._connection.exchange(0):
                 break
@@ -197,7 +199,8 @@ class ControlClient:
         return self.page_of((id_,), until_s)
 
     def page_if_any(self, id_: int, until_s: float) -> ReplyPage | None:
-        """Like `page`, but None if nothing has arrived by ``until_s``: for a wait in slices."""
+        """The next page of the reply to this request; None if nothing has arrived by ``until_s``.
+        This lets a caller wait in slices."""
         try:
             return self.page(id_, until_s)
         except Error as error:
@@ -274,7 +277,7 @@ def checked_frame(request: ControlRequest) -> bytes:
 
 
 def daemon_s(timeout_s: float) -> float:
-    """The part of a timeout that the daemon gets. The rest is for its reply to arrive."""
+    """The part of a timeout that the daemon may use. The rest is for its reply to arrive."""
     return timeout_s - min(GRACE_S, timeout_s / 4)
 
 
@@ -304,7 +307,7 @@ def document_of(page: ReplyPage, items: list[Document]) -> Document:
 
 
 def successful(reply: ReplyPage) -> ReplyPage:
-    """The reply itself. Raises Error if it is an error reply."""
+    """Return the reply, or raise Error if it is an error reply."""
     if reply.kind == "Error":
         raise error_in(reply)
     return reply

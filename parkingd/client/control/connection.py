@@ -70,7 +70,8 @@ class ControlConnection:
 
     @property
     def is_current(self) -> bool:
-        """Whether new requests still go to this daemon: a socket has no other."""
+        """Whether new requests still go to this daemon. They always do, because a socket leads to
+        only one."""
         return True
 
     def is_lost(self) -> bool:

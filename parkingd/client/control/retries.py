@@ -45,7 +45,7 @@ class UndecidedDenial(Error):
 
 
 def decided(answer: Document) -> Document:
-    """The answer itself. Raises Undecided."""
+    """Return the answer, or raise `UndecidedDenial` if no node has decided."""
     is_decision = answer["kind"] == "Decision" and WARNING_UNKNOWN_MODE not in answer["warnings"]
     if is_decision and answer["reason"] in (*UNDECIDED, Denial.DRAINING):
         raise UndecidedDenial(answer)

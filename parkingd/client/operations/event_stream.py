@@ -39,7 +39,7 @@ RECENT_EVENTS: Final = 10_000
 """The events that a reader remembers, to recognise them in the journal of another node."""
 
 SAME_REQUEST_MS: Final = 24 * 3_600_000
-"""After this time, a request id may belong to another passage."""
+"""After this time, a request id that appears again may belong to another passage."""
 
 
 def follow(journal: JournalPages, start: Cursor, reconnect_s: float) -> Iterator[list[Document]]:

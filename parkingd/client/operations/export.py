@@ -38,8 +38,8 @@ def export(ask: Ask, write: Callable[[str], None], *, is_log: bool) -> Document:
 
 
 def unlisted_cars(ask: Ask) -> list[Document]:
-    """A stay for each further car of the last count by hand. Each has the time of that count and a
-    key that follows from it, so a second export and import add no car."""
+    """Invent a stay for each car that only the last count by hand has found. Each has the time of
+    that count and a key that is derived from it, so a second export and import add no car."""
     lot = answer_to(Lot, ask, "lot")
     if lot.parts is None:
         return []

@@ -1,4 +1,5 @@
-"""The groups that a car park has, which an imported file may name without a question."""
+"""Lists the groups that a car park already has. An imported file may name those without a
+question."""
 
 from collections.abc import Iterable
 
@@ -23,6 +24,7 @@ def entries_in(plate: ListedPlate) -> tuple[ListedPlate | LaterPeriod, ...]:
 
 
 def groups_in(plates: Iterable[ListedPlate]) -> set[str]:
-    """The groups of the tickets of these items of `list`. The group of a block may be its cause."""
+    """The groups of the tickets in these items of `list`. Blocks are left out, because the group of
+    a block may state its cause."""
     entries = (entry for it in plates for entry in entries_in(it))
     return {it.group for it in entries if it.group and it.access != "deny"}

@@ -70,7 +70,7 @@ class JournalPage(NamedTuple):
     """On the first page: where the journal begins, if the selected period begins earlier."""
     holes: Sequence[Document] = ()
     gaps: Sequence[Sequence[int]] = ()
-    """See `document_shapes.EventList`."""
+    """The ranges of numbers that the journal skips, each as ``[after, last]``."""
 
 
 def page_of(answer: Document, after: Cursor | None) -> JournalPage:
@@ -193,8 +193,8 @@ class JournalPages(JournalScan):
         return page_of(answer, after)
 
     def reconnect(self, position: Cursor) -> None:
-        """After a failure, let the next request open a new connection, to another node if the
-        reader has several, and this position is more than a number."""
+        """After a failure, let the next request open a new connection. It goes to another node if
+        the reader has several, and if this position is a cursor that other nodes understand."""
         self._require_reader()
         if self._client is not None:
             self._client.pass_over()

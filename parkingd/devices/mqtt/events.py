@@ -33,7 +33,8 @@ _BY_REQUEST: Final = (*ENTRIES, *EXITS, "corrected", "denied", *AT_BARRIER)
 for the same reading."""
 
 _UNPUBLISHED: Final = ("seq", "holder")
-"""A site that publishes plates has not thereby chosen to publish names."""
+"""The fields that are never published. A site that publishes plates has not thereby chosen to
+publish names."""
 _WITHOUT_PLATES: Final = frozenset(
     {"type", "time", "member", "dot", "matched", "what", "access", "owner", "key", "code"}
     | {"direction"}

@@ -35,7 +35,7 @@ from parkingd.protocol.api.facts import Content, DeviceContact, Fact
 from parkingd.system.clock import boot_ms, wall_ms
 
 SENDER: Final = "mqtt"
-"""Stands for the address of the camera, which the broker does not tell."""
+"""The placeholder for the address of the camera, which the broker does not reveal."""
 
 WAITING_MAX: Final = 256
 """The most messages of one camera that wait for the node. Further ones are refused."""
@@ -67,13 +67,13 @@ class CameraIntake:
         self._room = threading.Semaphore(WAITING_MAX)
         self._tasks: set[asyncio.Task[None]] = set()
         self._unread: dict[object, asyncio.Event] = {}
-        """The passages that wait for a plate. Their next reading sets the event."""
+        """The passages that wait for a plate, each with the event that its next reading sets."""
         camera = reader.camera
         self._availability = Availability(camera)
         self._updates_topic = updates_topic(camera)
         self.filters = {camera.topic, camera.availability_topic} - {""}
         self.optional_filters = {self._updates_topic, *self._availability.camera_topics} - {""}
-        """The camera also works if the broker refuses these."""
+        """The further topic filters. The camera also works if the broker refuses these."""
 
     def receive(self, message: Received) -> None:
         """Handle the message if it has one of the camera's topics."""

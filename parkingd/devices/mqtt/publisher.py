@@ -39,8 +39,8 @@ ANNOUNCEMENTS_MAX: Final = 5
 """How often in a row a node announces that it is online. If the broker drops all these messages, it
 has forbidden them."""
 TAKEOVER_MS: Final = 60_000
-"""The age above which an event is assumed to be published already, as long as there is an able
-publisher."""
+"""While there is an able publisher, an event that is older than this is assumed to be published
+already."""
 
 _LOT_FIELDS: Final = (
     "spaces",
@@ -96,7 +96,7 @@ class Publisher:
         self.reset()
 
     def reset(self) -> None:
-        """Forget what the last link has learned."""
+        """Forget what was learned through the previous connection to the broker."""
         self._connected_ms = wall_ms()
         self._publisher = ""
         self._announcements = 0

@@ -101,7 +101,8 @@ class CameraReader:
         self._objects = TrackedObjects(camera)
         self._recent: deque[_Seen] = deque(maxlen=RECENT_CARS)
         self._forward_lead = 0
-        """How many more cars were first seen moving with a one-way lane than against it."""
+        """How many more cars were first seen moving in the direction of a one-way lane than against
+        it."""
 
     @property
     def clock_offset_s(self) -> float | None:

@@ -23,7 +23,7 @@ class Car:
 
     @property
     def broadcast_args(self) -> dict[str, object]:
-        """The arguments if every node gets the message."""
+        """The arguments of the request, if every node gets the message from an MQTT broker."""
         takes_turns = not self.has_id and "camera" in self.args
         return self.args | {"is_broadcast": True} if takes_turns else self.args
 

@@ -82,7 +82,7 @@ class ReplyPage(NamedTuple):
 
 
 class InvalidRequest(NamedTuple):
-    """An invalid request that has a valid id, so it can get an error reply."""
+    """An invalid request whose id is valid, so that it can get an error reply."""
 
     id: int
     code: str

@@ -77,7 +77,8 @@ class LastDay:
         self._counted_ms: int | None = None
         """The start of the shared counts; None: there are none."""
         self.peak_excess = 0
-        """By how many cars the day's peak exceeds the current occupancy, by the shared counts."""
+        """By how many cars the day's peak exceeds the current occupancy, according to the shared
+        counts."""
 
     @property
     def has_begun(self) -> bool:
@@ -155,8 +156,8 @@ class LastDay:
         return max(self._joined_ms, now_ms if self._begun_ms is None else self._begun_ms)
 
     def grown(self, now_ms: int) -> list[int | None]:
-        """The growth in occupancy since the end of each slot, oldest slot first; an unknown value
-        is None."""
+        """For each slot, oldest first: by how much the occupancy has grown since its end; None if
+        that is not known."""
         known_ms = self.known_ms(now_ms)
         found: list[int | None] = []
         grown = 0

@@ -36,7 +36,7 @@ CARS_SHOWN: Final = 4
 CHANGES_SHOWN: Final = 8
 
 _WITHOUT_PULSE: Final = {BARRIER_FAILED: "failed", BARRIER_SKIPPED: "skipped"}
-"""The type of a line about a barrier -> the field ``barrier`` of its car."""
+"""For each type of line about a barrier: the value of the field ``barrier`` of its car."""
 
 CAMERA_FAULTS: Final = (
     WarningKind.CAMERA_OFFLINE,
@@ -112,9 +112,9 @@ def office_past(
 def _visits(
     cars: Sequence[Occurrence], barrier_lines: Sequence[Occurrence]
 ) -> Iterator[tuple[Occurrence, Occurrence | None]]:
-    """The cars of one gate, each with the last line about the barrier for that car. All are ordered
-    newest first. As in `GateCars`, a stranded car has the place of its failed opening, and that
-    line stands for the car if it has no entry or exit."""
+    """Pair each car of one gate with the last line about the barrier for that car, newest first. As
+    in `GateCars`, a stranded car is sorted by the time of its failed opening. That line stands for
+    the car if it has no entry or exit."""
     granted = [it for it in cars if it.type in GRANTED]
     outcomes: dict[Occurrence, Occurrence] = {}
     for line in barrier_lines:
@@ -133,7 +133,7 @@ def _visits(
 
 
 def _with_barrier(event: PastEvent, line: Occurrence | None) -> GateEvent:
-    """The event of a car, with what the last line about its barrier says."""
+    """Add to the event of a car what the last line about its barrier says."""
     car = cast("GateEvent", event)
     if line is not None and line.type in _WITHOUT_PULSE:
         car["barrier"] = _WITHOUT_PULSE[line.type]

@@ -53,7 +53,7 @@ class CellVerdict(NamedTuple):
     meaning: str | None
     """`ALLOW`, `DENY`, `IGNORE` or `SILENT`; None if the cell is not understood."""
     is_taught: bool = False
-    """Whether only a flag gives it this meaning."""
+    """Whether the meaning comes only from a flag, and not from the built-in words."""
 
 
 def verdicts_of(
@@ -135,8 +135,8 @@ def _status(column: Column, cell: str) -> str | None:
 
 
 def _are_blanks_understood(column: Column, known: dict[str, str | None], choices: Choices) -> bool:
-    """Whether the empty cells of this column let their cars in. Beside a word that does so, an
-    empty cell may be its opposite."""
+    """Whether the empty cells of this column can be taken to allow their cars. They cannot if other
+    cells have a word that allows, because an empty cell may then mean the opposite."""
     said = {
         choices.meaning(it) or meaning or (DENY if limit_in(it) else None)
         for it, meaning in known.items()

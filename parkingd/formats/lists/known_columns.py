@@ -78,8 +78,9 @@ def guess_holder(table: Table) -> None:
 
 
 def column_questions(table: Table, *, is_denied: bool, is_repeated: bool) -> Iterator[Question]:
-    """What must be answered before the table is read. ``is_denied``: ``--deny``. ``is_repeated``:
-    the import is a job, which should hear of an empty unknown column on its first night."""
+    """The questions that must be answered before the table is read. ``is_denied``: ``--deny`` is
+    given. ``is_repeated``: the import is a recurring job, so it should learn of an empty unknown
+    column at its first run."""
     proposed: set[str] = set()
     if not table.having(*CAR_FIELDS):
         yield (question := about_cars(table, KNOWN_PLATES))
@@ -105,7 +106,8 @@ def meaning_of(column: Column) -> str | None:
 
 
 def _has_yes_and_no(column: Column) -> bool:
-    """0 and 1 count under a name such as ``Resident``, but not under ``Floor``."""
+    """Whether the column's cells are yes and no. 0 and 1 count as such under a name like
+    ``Resident``, but not under ``Floor``."""
     words = set(map(plain, column.filled))
     numbers = set() if plain(column.name) in WORDS["group"] else {"0", "1"}
     return bool(words) and words <= (YES_AND_NO | {""}) - numbers

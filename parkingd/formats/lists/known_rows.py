@@ -30,7 +30,7 @@ from parkingd.formats.lists.words import is_empty, limit_in, plain
 
 NO_CAR: Final = Coded("the row has no car", "no_car")
 ONLY_A_CAR: Final = "only-a-car"
-"""The mark of a row that has only a car, below a fuller row with a block or an expiry. A
+"""The mark of a row that has only a car, and follows a fuller row with a block or an expiry. A
 spreadsheet writes merged cells to a text file in that way."""
 
 _DATED_BLOCK: Final = ("access", "deny")
@@ -59,7 +59,7 @@ class TableRows:
         """The plates and lines that the file allows, although ``--deny`` is given."""
         self.split_cells: list[str] = []
         self.mark_words: set[str] = set()
-        """The words of ``--word`` that explain a mark, or would."""
+        """The words of ``--word`` that explain a mark, or would explain it if they were given."""
 
     def read(
         self, lines: Sequence[Line], groups: Collection[str], questions: Questions
@@ -182,8 +182,8 @@ class TableRows:
 
 
 def access_name(column: Column) -> str:
-    """The name under which a column owns its blocks. Case, spaces and its position do not matter,
-    unless it has no name."""
+    """The name by which blocks record that they came from this column. Case, spaces and the
+    column's position do not matter, unless it has no name."""
     return plain(column.name) or str(column.place + 1)
 
 

@@ -36,12 +36,12 @@ WORDS_ASKED_MAX: Final = 50
 _VALUES_SHOWN_MAX: Final = 6
 _SAMPLE_MAX: Final = 200
 _FEW_VALUES_MAX: Final = 12
-"""A column with more different texts is not one of statuses."""
+"""A column with more different texts than this is not a column of statuses."""
 _DATE_OR_TIME: Final = re.compile(r"(?:19|20)\d\d(?:[01]\d[0-3]\d)?\b|\d:\d\d|\d[./-]\d+[./-]\d")
 
 
 class AnswerFlag(NamedTuple):
-    """One flag."""
+    """A flag that answers a question."""
 
     option: str
     """``column``, ``word``, ``dates``, ``encoding`` or ``deny``."""
@@ -50,7 +50,7 @@ class AnswerFlag(NamedTuple):
     meaning: str = ""
     """The field of the column, the meaning of the word, or the value of the option."""
     others: tuple[str, ...] = ()
-    """The columns that have this field already, and would lose it unless they are chosen too."""
+    """The columns that have this field already. They would lose it unless they are chosen too."""
 
     @property
     def flags(self) -> str:
@@ -251,13 +251,14 @@ def about_encoding(guess: str) -> Question:
 
 
 def may_be_tags(column: Column) -> bool:
-    """Whether at least half of the column's first values are valid as tags."""
+    """Whether the column may hold radio tags: at least half of its first values are valid as
+    tags."""
     sample = column.filled[:_SAMPLE_MAX]
     return 2 * sum(map(looks_like_tag, sample)) >= len(sample)
 
 
 def _likely_fields(column: Column) -> list[str]:
-    """The fields that the values allow, of both kinds of list."""
+    """The fields, of either kind of list, that this column's values would fit."""
     sample = column.filled[:_SAMPLE_MAX]
     fields = [] if sample else ["until", "from", "access", "blocked"]
     if any(map(_DATE_OR_TIME.search, sample)):

@@ -158,7 +158,8 @@ def _found(host: dns.name.Name, port: int, known: Mapping[dns.name.Name, _Found]
 
 
 def _without_invalid_servers(resolv_conf: Path) -> io.StringIO:
-    """The C library skips a name server that is no IP address; dnspython would refuse the file."""
+    """Read resolv.conf without the name servers that are no IP address. The C library skips those,
+    and dnspython would refuse the file."""
     kept = []
     for line in resolv_conf.read_text(encoding="utf-8").splitlines():
         match line.split():

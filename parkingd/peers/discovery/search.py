@@ -25,7 +25,7 @@ class Proposals:
 
     def update(self, candidate: Candidate) -> Candidate:
         """Record a candidate or its withdrawal, and return what to report to the node. If another
-        source still proposes a withdrawn address, that is the other source's candidate."""
+        source still proposes a withdrawn address, the result is that source's candidate."""
         key = (candidate.address, candidate.source)
         if not candidate.gone:
             self._candidates[key] = candidate

@@ -65,7 +65,7 @@ _UNAUTHENTICATED: Final = 16
 _NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
 """The errors that different OpenSSL versions report for a plain-text response."""
 _MALFORMED: Final = (ValueError, LookupError, TypeError, AttributeError)
-"""What reading a JSON document of another shape raises."""
+"""The exceptions that reading a JSON document of another shape raises."""
 
 
 class EtcdRefusal(OSError):

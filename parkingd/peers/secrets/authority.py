@@ -28,7 +28,7 @@ PRIVATE_NETWORKS: Final = tuple(map(ip_network, (
 )))  # fmt: skip
 
 NO_HOST_NAME: Final = x509.DNSName("invalid")
-"""The only host name that the authority may certify, which no host has (RFC 6761). Without this
+"""The only host name that the authority may certify. No host has this name (RFC 6761). Without this
 constraint, all host names would be allowed."""
 
 AUTHORITY_YEARS: Final = (2025, 2125)

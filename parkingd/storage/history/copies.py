@@ -65,8 +65,8 @@ class _OwnPlates:
             self._buckets[crc32(plate.encode()) % _PLATE_BUCKETS] = 1
 
     def may_affect(self, line: SharedLine) -> bool:
-        """Whether this journal line of another node and a line of this node may affect how the
-        other is counted. The answer False is certain."""
+        """Whether the counting of this copied line and of some line of this node may depend on each
+        other. The answer False is certain."""
         if self._buckets is None or line.type in ("corrected", DENIED):
             return True
         return bool(self._buckets[crc32((line.plate or "").encode()) % _PLATE_BUCKETS])

@@ -43,8 +43,8 @@ STEP_LINES: Final = 64
 COUNT_FACTOR: Final = 4
 """How many lines can be counted in the time that it takes to judge one."""
 BACKLOG_STEPS: Final = 20
-"""The steps of one pass for the table ``unjudged``. After an upgrade it has all lines, whose
-quarters keep their earlier counts meanwhile."""
+"""The maximum number of steps that one pass spends on the table ``unjudged``. After an upgrade that
+table has all lines, whose quarters keep their earlier counts meanwhile."""
 
 UNJUDGED_SCHEMA: Final = "CREATE TABLE IF NOT EXISTS unjudged (seq INTEGER PRIMARY KEY)"
 
@@ -58,19 +58,20 @@ class CountUpdater:
         self.oldest_ms = 0
         """Lines from before this wall time have expired."""
         self.shared_since_ms = 0
-        """See `Persist.shared_since_ms`."""
+        """The wall time before which nodes no longer copy journal lines, so that those may have
+        gaps."""
         self.erased = Erasures()
         self.census: Census | None = None
         """The time and the number of cars inside, as the last batch gave them."""
         self.new_copies: list[SharedLine] = []
-        """Copies as they were just stored, so that a quarter which has no other line is counted
-        without reading it. A change of a stored line must clear the list."""
+        """The copies that were just stored. A quarter that has no other line is counted from this
+        list, without a read. A change of a stored line must clear the list."""
         self.must_commit = False
         """Whether the open transaction has work that the next query would not repeat."""
         self._is_anchor_due = True
         self._anchored_inside = 0
         self._oldest_new: int | None = None
-        """The oldest quarter of an own line that was counted since the last anchor."""
+        """The oldest quarter in which an own line was counted since the last anchor."""
         self._work = 0
 
     def is_gone(self, plate: str, at_ms: int) -> bool:

@@ -89,16 +89,16 @@ class Quarter(NamedTuple):
     """Everything that is stored about one quarter-hour."""
 
     changed: int = 0
-    """The change number of its digest; 0: it has none."""
+    """The change number at which its digest last changed; 0 if it has no digest."""
     dirty: int = 0
-    """The change number of its lines, if they have changed since they were counted."""
+    """The change number at which its lines last changed, if that was after they were counted."""
     digest: int = 0
     groups: Sequence[tuple[int, bool, int]] = ()
     counts: QuarterCounts = QuarterCounts()
 
 
 class PeriodCounts(NamedTuple):
-    """The counts of one period; see `documents.quarters`."""
+    """The traffic counts of one period, by quarter-hour: see `documents.quarters`."""
 
     known_ms: int | None
     """The time from which the nodes have counted; None if they have not begun. Imports may have
@@ -119,9 +119,9 @@ class Quarters:
         self._connection = connection
         self._number: int | None = None
         self._changed: int | None = None
-        """An upper bound of ``changed``, so that an idle round reads nothing."""
+        """An upper bound of all values of ``changed``, so that an idle round reads nothing."""
         self._dirty_since: int | None = 0
-        """A lower bound of the dirty quarters; None: there is none."""
+        """No dirty quarter is earlier than this one; None if there is no dirty quarter."""
 
     def roll_back(self) -> None:
         """Forget which quarter-hours are known to be counted, because a transaction was rolled
@@ -338,8 +338,8 @@ def first_counted_ms(connection: sqlite3.Connection) -> int:
 
 
 def closed_passages(connection: sqlite3.Connection, period: range) -> Iterator[tuple[int, int]]:
-    """Those of these quarter-hours that lack journal lines, the newest first, each with the sum of
-    its entries and exits."""
+    """Select those of these quarter-hours that lack journal lines, the newest first, each with the
+    sum of its entries and exits."""
     sql = (
         "SELECT json_group_array(json_array(quarter, cars)) FROM (SELECT quarter,"
         " sum(entries + exits) AS cars FROM gate_count JOIN quarter USING (quarter) WHERE is_closed"

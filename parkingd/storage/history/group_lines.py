@@ -68,7 +68,8 @@ def _read(
 
 
 def _missing_until_ms(connection: sqlite3.Connection, totals: Totals, period: range) -> Steps[int]:
-    """The end of the last of these quarter-hours whose cars are not all in the totals, or 0."""
+    """The end of the last of these quarter-hours whose cars are not all in the totals; 0 if there
+    is none."""
     for quarter, passages in closed_passages(connection, period):
         if totals.passages(quarter) < passages:
             return (quarter + 1) * QUARTER_MS
@@ -107,8 +108,8 @@ def add_to_totals(connection: sqlite3.Connection, before_ms: int) -> Steps[None]
 
 
 def _third_ms(connection: sqlite3.Connection, before_ms: int) -> int:
-    """A third of the time that the journal keeps. The totals stay that far behind its end, so that
-    most of their stays have ended."""
+    """A third of the journal's retention period. The totals stay that far behind the end of the
+    journal, so that most of their stays have ended."""
     return max(0, _end_ms(connection) - before_ms) // 3
 
 

@@ -65,7 +65,7 @@ HISTORY_SCHEMA: Final = (
     RETENTION_SCHEMA,
     *group_table.GROUP_SCHEMA,
 )
-"""What a journal needs to be shared. The statements are idempotent."""
+"""The SQL statements that prepare a journal for being shared. They are idempotent."""
 
 LATEST_STEPS: Final = 8
 """The maximum number of steps of counting before a `ReadLatest` is answered. The next `ReadLatest`
@@ -96,13 +96,14 @@ class History:
         self._before_latest: Steps[None] | None = None
         self._before_expiry: Steps[None] | None = None
         self._totalling: Steps[None] | None = None
-        """The replay that adds lines to the groups' totals. It outlasts a draft."""
+        """The running replay that adds lines to the groups' totals. It continues even if a draft is
+        discarded."""
         self._totals_copy = group_copy.TotalsCopy(connection)
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
         self._expired_quarter: int | None = None
         self._lacks_draft = False
-        """Counts that `ListChanges` may have listed were discarded."""
+        """Whether counts were discarded that `ListChanges` may already have listed."""
 
     @property
     def must_commit(self) -> bool:
@@ -306,8 +307,8 @@ class History:
         return (yield from group_copy.first_page(self.connection))
 
     def _add_to_totals(self, before_ms: int) -> Steps[None]:
-        """Let the totals see all stored lines. This waits for a replay that expiry has begun, and
-        begins again if an erasure has cancelled its own."""
+        """Bring the totals up to date with all stored lines. This first waits for a replay that
+        expiry has begun, and starts again if an erasure cancels its own replay."""
         has_ended = False
 
         def replay() -> Steps[None]:

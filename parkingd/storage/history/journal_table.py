@@ -99,7 +99,8 @@ class LineSlice:
     begins_ms: int | None = None
     """The wall time at which the journal begins. Only the first slice of a period has it."""
     snapshot: int | None = None
-    """The last `SNAPSHOT_JOINED` among the scanned lines that are unseen, whatever the filter."""
+    """The last `SNAPSHOT_JOINED` line among the scanned lines that the reader has not seen,
+    whatever the filter."""
 
 
 def _row(line: Occurrence, suffix: str) -> LineRow:
@@ -206,7 +207,7 @@ def _published(line: Occurrence) -> Occurrence:
 
 
 def _line(row: tuple[object, ...]) -> Occurrence:
-    """Raises sqlite3.DatabaseError for a malformed row."""
+    """Convert a row to a journal line. Raises sqlite3.DatabaseError for a malformed row."""
     if not is_line(row):
         raise sqlite3.DatabaseError("a line of the journal is malformed")
     line = Occurrence._make((*row[:-1], _detail_of(row[-1])))
@@ -216,7 +217,8 @@ def _line(row: tuple[object, ...]) -> Occurrence:
 
 
 def is_storable(line: Occurrence) -> bool:
-    """Whether `is_line` accepts the row of this line, whose fields have their declared types."""
+    """Whether the row of this line would pass `is_line`. The fields of the line must have their
+    declared types."""
     return 0 <= line.at_ms < TIME_MS_MAX and line.type.isidentifier()
 
 

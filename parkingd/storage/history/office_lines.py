@@ -43,7 +43,7 @@ BLOCK_LINES: Final = 4_096
 """Lines that one step scans: 1 to 5 ms."""
 
 KEPT: Final = 16
-"""Lines that are remembered of each list. Some may still turn out to be repeats."""
+"""The number of lines that are remembered in each list. Some may still turn out to be repeats."""
 
 _CORRECTIONS: Final = GATES_MAX + 1
 _HAS_AUTHOR: Final = """instr(detail, '"by":')"""
@@ -74,7 +74,7 @@ class LatestLines:
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
         self._scanned: list[int] | None = None
-        """The seqs of the last own line and of the last copy that need no scan."""
+        """The seqs up to which this node's own lines, and the copies, need no further scan."""
         self._lists: defaultdict[int, list[tuple[int, int]]] = defaultdict(list)
 
     def read(self, since_ms: int) -> Steps[tuple[tuple[Occurrence, ...], tuple[Occurrence, ...]]]:
@@ -95,8 +95,8 @@ class LatestLines:
         return _lines(connection, seqs), tuple(map(shown, reversed(at_barrier)))
 
     def _scan_counted(self, since_ms: int) -> Steps[list[int]]:
-        """Find the latest among the lines that the counts know of, and return the last seqs of
-        those lines."""
+        """Find the latest lines among those that have been counted. Returns the last seqs of the
+        counted lines."""
         connection = self._connection
         seqs = [counted_seq(connection), last_copy(connection)]
         (oldest_ms,) = connection.execute("SELECT ifnull(min(at_ms), 0) FROM journal").fetchone()

@@ -16,14 +16,15 @@ from parkingd.storage.history.shared_lines import IS_REPEAT, NUMBER, occurrence_
 
 SCANNED_MAX: Final = 4_000
 FOUND_MAX: Final = 500
-"""Lines that one step scans, and that it returns: each about 4 ms."""
+"""The most lines that one step scans, and the most that it returns. Each takes about 4 ms."""
 
 _KEY: Final = ("at_ms", "replica", NUMBER)
 _HIDDEN: Final = (MOVED, AHEAD, *journal_table.INTERNAL_DETAILS)
 
 _IS_GUARD: Final = f"""(reason IS '{GUARD_REASON}' AND type = 'setting'
     AND json_extract(detail, '$.by') IS NULL)"""
-"""Version 0.5.0 has stored such lines, and every node copies them."""
+"""The SQL condition for the line of a guard write, which changes no setting. Version 0.5.0 has
+stored such lines, and every node copies them."""
 
 _LET_IN_GATE: Final = """CASE WHEN type = 'action' AND json_extract(detail, '$.verb') = 'let_in'
     THEN CAST(substr(json_extract(detail, '$.name'), length('gate ')) AS INTEGER) END"""

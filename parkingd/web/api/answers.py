@@ -20,7 +20,7 @@ class Answers:
     """Builds the responses of one node."""
 
     def __init__(self, calls: NodeCalls, *, is_for_lanes: bool = False) -> None:
-        """``is_for_lanes``: responses have no plate but that of their request."""
+        """``is_for_lanes``: a response shows no plate other than that of its request."""
         self.calls = calls
         self._is_for_lanes = is_for_lanes
 

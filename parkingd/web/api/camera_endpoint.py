@@ -156,7 +156,7 @@ def _address_fields(request: Request) -> dict[str, str]:
 
 def _fit(reading: Reading) -> tuple[int, bool]:
     """A sort key for how well a camera's configuration fits a message. If a gate has several
-    cameras, the one with the best fit is taken for the sender."""
+    cameras, the one with the best fit is assumed to be the sender."""
     is_own = isinstance(reading, PassedOver) and reading.cause not in ("no_car", "other_camera")
     worst_first = (NotUnderstood, PassedOver, CameraHeartbeat, Car)
     return worst_first.index(type(reading)), is_own

@@ -26,8 +26,8 @@ from parkingd.system.time_zones import used_zone
 from parkingd.web.http.messages import Response
 
 _INSIDE_PROCEDURES: Final = ("counts", "log", "machine")
-"""These reads have no JSON path, but every reader gets them through `report`, `export` and
-`doctor`."""
+"""The reads that have no JSON path, but are allowed because every reader gets their data through
+`report`, `export` and `doctor`."""
 
 
 def _roles(verb: Verb) -> tuple[str, ...]:
@@ -66,7 +66,7 @@ def read_frame(verb: Verb, body: bytes, arrival: RequestArrival) -> ControlReque
 
 
 def as_page(request: ControlRequest, document: Document) -> ReplyPage:
-    """The only page of a reply that is this document."""
+    """Wrap this document as the only page of a reply."""
     in_envelope = envelope("", None, 0, {})
     body = {key: value for key, value in document.items() if key not in in_envelope}
     return ReplyPage(request.id, True, document["kind"], document["node"], wall_ms(), body)

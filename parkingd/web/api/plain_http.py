@@ -14,7 +14,7 @@ from parkingd.web.http.messages import Request
 
 
 class PlainHttp(NamedTuple):
-    """What a port knows about the protection of plain HTTP, and about its alternative."""
+    """Whether plain HTTP to a port is protected, and where HTTPS is available instead."""
 
     is_behind_tls_proxy: bool = False
     """Whether the site's own proxy or mesh encrypts what other machines send."""
@@ -27,7 +27,8 @@ class PlainHttp(NamedTuple):
         return not (request.is_private or is_own or self.is_behind_tls_proxy)
 
     def refusal(self, request: Request) -> Error:
-        """The error for an exposed request that a lane would not make."""
+        """The error for a request in clear text that is not a lane's. Its hint shows the way to
+        HTTPS."""
         office = self.office()
         if office is None or is_loopback(office.host):
             way = "give the node --office 0.0.0.0:9746 or --api-cert, and use https://"

@@ -212,7 +212,8 @@ class ApiService:
         return HttpRoute(pool, partial(answer, serve), bytes_max)
 
     def _route_frame(self, answers: Answers, verb: Verb, role: str) -> HttpRoute:
-        """The route of a remote client's request, in the class of the verb's JSON path."""
+        """Choose the route for a remote client's request. It is in the same capacity class as the
+        verb's JSON path."""
         capacity = self._capacity
         waits = verb.name in ("wait", "journal")
         is_large = verb.answer in LONG_LISTS or verb.name == "log"

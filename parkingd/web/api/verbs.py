@@ -38,7 +38,7 @@ def _with(name: str, argument: Argument) -> Verb:
 
 
 def _like(model: str, name: str, about: str, answer: str, *arguments: Argument) -> Verb:
-    """A procedure with the method and the roles of another verb."""
+    """Declare a procedure that has the same HTTP method and roles as the verb ``model``."""
     return replace(VERBS[model], name=name, about=about, answer=answer, arguments=arguments)
 
 
@@ -82,4 +82,5 @@ PATH_VERBS: Final = VERBS | {verb.name: verb for verb in (
           required("older_than_ms", types.TIME, _OLDER),
           Argument("reason", types.REASON, "The reason, for the journal", default="")),
 )}  # fmt: skip
-"""The verb of every path except `EVENTS`. What it adds to `VERBS` is performed by `procedures`."""
+"""The verb of every path except `EVENTS`. Those that are not in `VERBS` are performed by
+`procedures`."""

@@ -53,16 +53,17 @@ IDLE_S: Final = 90.0
 """The keep-alive timeout. Prometheus scrapes once a minute."""
 
 SLOW_UPLOAD_S: Final = 2.0
-"""An upload for which the server has waited this long gives way to a new request in a full pool.
-The time in which the upload waits for the server does not count."""
+"""Once the server has waited this long for an upload, the upload gives way to a new request in a
+full pool. The time in which the upload waits for the server does not count."""
 
 HALF_CLOSED_S: Final = 0.2
-"""How long the response has after the client's FIN, before the server checks on the client."""
+"""After the client's FIN, the response gets this long before the server checks whether the client
+is still there."""
 
 LINGER_S: Final = 5.0
 DISCARDED_BYTES_MAX: Final = 128 * 1024 * 1024
-"""The longest pause and the most bytes while the rest of a refused request is discarded. Closing
-with unread input would reset the connection, and the client could lose the response."""
+"""The limits for discarding the rest of a refused request: the longest pause, and the most bytes.
+Closing with unread input would reset the connection, and the client could lose the response."""
 
 ACCEPT_PAUSE_S: Final = 0.5
 """The delay before accepting again, for example after descriptors ran out."""

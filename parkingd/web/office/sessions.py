@@ -141,7 +141,7 @@ class Sessions:
     async def _verify(
         self, request: Request, name: str, account: Grant | None, password: str
     ) -> Grant | None:
-        """The account if this is its password."""
+        """Return the account if this is its password."""
         if wait_s := math.ceil(self._throttle.attempt(name, time.monotonic())):
             _report("sign_in_throttled", request, account)
             raise _Throttled(wait_s)

@@ -44,8 +44,8 @@ class Day:
         self._arrived = 0
         """The number of requests so far."""
         self._served = 0
-        """The requests up to this number share the outcome of the last query of the counts, so
-        that slow queries do not add up."""
+        """The requests up to this number are answered from the last query of the counts, so that
+        slow queries do not add up."""
         self._is_complete = False
         """Whether that query has finished in time."""
 

@@ -85,13 +85,13 @@ MESSAGE_REFUSALS: Final = (
 """Why the transport, the codec or the node refuses a message."""
 
 GATES_FROM_ZERO_MAX: Final = 100
-"""The counters of cars start at 0 for this many gates. Each gate has 19 of them, and a scrape of
-1,000 gates would stop the event loop for a quarter of a second."""
+"""The counters of cars are exported from 0 on for at most this many gates. Each gate has 19 of
+them, and a scrape of 1,000 gates would stop the event loop for a quarter of a second."""
 _DECISIONS: Final = (
     ("admitted", "ok"),
     *(("denied", it) for it in Denial if it not in (Denial.UNKNOWN_GATE, Denial.NO_RIGHTS)),
 )
-"""The decisions at a gate that exists, with their reasons."""
+"""The decisions that a gate can make, with their reasons."""
 
 _SYNC_RESULTS: Final = {"pulls_answered": "served", "pulls_unanswered": "unanswered"}
 

@@ -106,7 +106,8 @@ def _was_second_reading(state: LotState, request: bytes | None, reading: str) ->
 
 
 def may_be_named(state: LotState, key: str) -> bool:
-    """Whether the list has a similar plate that may change the key or the warnings of a `track`."""
+    """Whether the list has a similar plate, which may change the key or the warnings of a
+    `track`."""
     return bool(state.plate_list.similar_plates(key, only_denied=state.metadata.near_match == OFF))
 
 

@@ -97,7 +97,7 @@ class Placed(NamedTuple):
     """With `PassageStep.KEEP`: why nothing changes. Empty for a retry of the message that began a
     leg."""
     is_retry: bool = False
-    """The id of the message is known, and ``warning`` is that of its first response."""
+    """Whether the message is a retry. ``warning`` is then that of its first response."""
 
 
 def place(state: LotState, message: PassageMessage) -> Placed | Failure:
@@ -137,8 +137,8 @@ def place(state: LotState, message: PassageMessage) -> Placed | Failure:
 
 
 def _first_warning(stays: Stays, leg_ids: list[bytes], keep: Placed, note: RequestEffect) -> str:
-    """Why a message changed nothing when it first came; empty if it began a leg. ``note`` is the
-    effect of the message's own id: see `note_message`."""
+    """Rebuild the warning that this message got when it first came; empty if it began a leg.
+    ``note`` is the effect of the message's own id: see `note_message`."""
     message, leg = keep.message, keep.leg
     assert message.request is not None
     assert leg is not None
@@ -158,8 +158,7 @@ def _first_warning(stays: Stays, leg_ids: list[bytes], keep: Placed, note: Reque
 
 
 def _change(leg: Leg, message: PassageMessage) -> PassageStep:
-    """What a message that is not outdated does to an entry or exit (``leg``) that is still
-    recorded."""
+    """Decide what a current message does to an entry or exit (``leg``) that is still recorded."""
     if message.is_entry != (leg.stay is not None):
         return PassageStep.WITHDRAW
     if message.plate is None or may_be_same_car(message.plate, leg.plate):
@@ -238,7 +237,7 @@ def _is_begun(stays: Stays, leg_id: bytes) -> bool:
 
 
 def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
-    """The entry or exit ``leg_id``, with the plate and time that are stored under the request id
+    """Build the leg ``leg_id`` from the plate and time that are stored under the request id
     ``note``; None if that id is not recorded."""
     effect = stays.requests.get(note)
     if effect is None:
@@ -247,7 +246,8 @@ def _noted(stays: Stays, leg_id: bytes, note: bytes) -> Leg | None:
 
 
 def _last_revision(stays: Stays, passage: Passage) -> tuple[int | None, bytes]:
-    """The revision of the last message that counted, and the id for the next one."""
+    """The greatest revision of this passage that is recorded, and the request id under which the
+    next revision is recorded."""
     ids, next_id = _revision_ids(stays, passage)
     revision = removals.revision_of(stays.requests[ids[-1]]) if ids else None
     return revision, next_id
@@ -261,7 +261,8 @@ def _revision_ids(stays: Stays, passage: Passage) -> tuple[list[bytes], bytes]:
 def _chain(
     first: bytes, following: Callable[[bytes], bytes], is_used: Callable[[bytes], bool]
 ) -> tuple[list[bytes], bytes]:
-    """The used ids of a chain in which each id is derived from the one before, and the next id."""
+    """Follow a chain of request ids, each derived from the one before. Returns the used ids, and
+    the first unused one."""
     used: list[bytes] = []
     while len(used) < CHAIN_MAX and is_used(first):
         used.append(first)

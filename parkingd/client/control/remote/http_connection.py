@@ -35,12 +35,14 @@ _REFUSED: Final = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
 
 
 class RemoteNode(NamedTuple):
-    """What a connection needs of its node, and of the list to which that belongs."""
+    """The interface through which a connection reaches its node, and the list of nodes to which
+    that belongs."""
 
     name: str
     dial: Callable[[float], HttpLink]
     is_frozen: Callable[[float], bool]
-    """Whether the node is lost to a request that has heard nothing since this monotonic time."""
+    """Whether the node counts as lost, for a request that has heard nothing since this monotonic
+    time."""
     is_current: Callable[[], bool]
     pass_over: Callable[[], None]
 
@@ -59,7 +61,7 @@ class HttpConnection:
         self._node = node
         self._headers = (("Authorization", f"Bearer {token}"), ("Content-Type", CONTENT_TYPE))
         self._link: HttpLink | None = node.dial(timeout_s)
-        """None after the server has announced that it closes the connection."""
+        """The HTTP connection; None after the server has announced that it closes it."""
         self._unsent: deque[_PendingRequest] = deque()
         self._sent: ControlRequest | None = None
         self._head: h11.Response | None = None
@@ -185,8 +187,8 @@ class HttpConnection:
 
 
 def _failure(address: str, status: int, body: bytes) -> tuple[str, dict[str, Any]]:
-    """The node and the body of the error reply for a response without frames. The node is empty if
-    no node of this version has responded."""
+    """Build the error reply for a response without frames. Returns its node and its body; the node
+    is empty if no node of this version has responded."""
     try:
         document = json.loads(body)
     except ValueError, RecursionError:

@@ -81,8 +81,8 @@ class RemoteNodes:
 
 
 def _token_in(environ: Mapping[str, str]) -> str:
-    """Raises UsageError, which names not even the file, because a user may have given the token in
-    its place."""
+    """Read the token. Raises UsageError, which does not even name the file, because a user may have
+    given the token in its place."""
     token = environ.get("PARKINGD_TOKEN", "")
     hint = (
         "put a token from `parkingd-ctl token add` into a file, and name it in PARKINGD_TOKEN_FILE"
