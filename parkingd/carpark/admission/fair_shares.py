@@ -61,7 +61,7 @@ class FairShares:
         cells = shared.replica.cells
         self._awaits_share = cells.register(META_AWAITS_SHARE, Urgency.STARTS_BATCH)
         if self._awaits_share.value:
-            own_goodbye.is_in_force = True
+            own_goodbye.await_share()
         self._saved_reserved = cells.register(META_KEPT_SPACES, Urgency.STARTS_BATCH)
         self._reserved = _unpack(self._saved_reserved.value)
         self._is_new = not shared.has_lot
@@ -281,7 +281,7 @@ class FairShares:
             self._end_wait()
 
     def _end_wait(self) -> None:
-        self._own_goodbye.is_in_force = False
+        self._own_goodbye.on_share_obtained()
         self._awaits_share.set(b"")
 
     # --- reports -------------------------------------------------------------------------
@@ -316,7 +316,7 @@ class FairShares:
             self._is_new = False
         if shares is not None and not shares.has_share:
             if was_new:  # That member has no share to divide.
-                self._own_goodbye.is_in_force = True
+                self._own_goodbye.await_share()
                 self._awaits_share.set(b"1")
             self._pass_on(name)
             return

@@ -35,6 +35,10 @@ class Screened:
     """The warning that names the candidate plate which has replaced the camera's best reading;
     empty if none has."""
 
+    def on_decided(self, car: Approach) -> None:
+        """Take the car as the gate remembers it after the decision."""
+        self.car = car
+
 
 class AtBarrier(NamedTuple):
     """A request at a gate with a barrier."""
@@ -67,6 +71,10 @@ class AwaitedOpening:
     """Whether a member has found the id repeated only because this node has forwarded the request
     twice."""
 
+    def on_granted(self, *, may_open: bool, is_retried_here: bool) -> None:
+        """Record the decision that has let the car pass."""
+        self.is_decided, self.is_retried_here = may_open, is_retried_here
+
 
 class Delegator(NamedTuple):
     """The latest attempt of the member that has delegated a request to this node."""
@@ -92,8 +100,10 @@ class Call:
     `Node.submit`."""
     answers: list[Answer]
     """The list of replies that all calls share. `RequestHandling.send_replies` empties it."""
+    waits_since_ms: int | None = None
+    """When the request arrived; set only if a driver waits for its decision."""
     cancel: Callable[[], None] | None = None
-    """Takes the call out of the queue in which it waits. That queue sets it."""
+    """Takes the call out of the queue in which it waits."""
     screened: Screened | None = None
     opening: AwaitedOpening | None = None
     delegator: Delegator | None = None
@@ -102,12 +112,70 @@ class Call:
     performed it. Its local reply is then final."""
     delegated_outcome: Outcome | None = None
     """The result of delegating the call. It replaces the local reply."""
-    waits_since_ms: int | None = None
-    """When the request arrived; set only if a driver waits for its decision."""
 
     def reply(self, outcome: Outcome, *, last: bool = True) -> None:
         """Send the outcome, or one page of it, on its way back."""
         self.answers.append((self, outcome, last))
+
+    # --- queues --------------------------------------------------------------------------
+
+    def enter_queue(self, cancel: Callable[[], None] | None) -> None:
+        """Wait in a queue. ``cancel`` takes the call out of it; None if that is impossible."""
+        self.cancel = cancel
+
+    def leave_queue(self) -> None:
+        """Record that the queue has released the call."""
+        self.cancel = None
+
+    def withdraw(self) -> None:
+        """Take the call out of the queue in which it waits."""
+        cancel, self.cancel = self.cancel, None
+        assert cancel is not None
+        cancel()
+
+    def extend_deadline(self, deadline_ms: int) -> None:
+        """Let the call go on beyond the deadline of its client."""
+        self.deadline_ms = deadline_ms
+
+    def expire(self) -> None:
+        """Let the deadline pass at once."""
+        self.deadline_ms = 0
+
+    # --- delegation ----------------------------------------------------------------------
+
+    def keep_local(self) -> None:
+        """Delegate the call no more."""
+        self.may_delegate = False
+
+    def reply_as_delegated(self, outcome: Outcome) -> None:
+        """Send the result of delegating the call on its way back, in place of the local reply."""
+        self.delegated_outcome = outcome
+        self.reply(outcome)
+
+    def on_delegator_attempt(self, delegator: Delegator) -> None:
+        """Direct the reply to this attempt of the member that has delegated the call."""
+        self.delegator = delegator
+
+    def on_delegator_silent(self) -> None:
+        """Stop waiting for further attempts of the member that has delegated the call."""
+        assert self.delegator is not None
+        self.delegator = self.delegator._replace(sent_ms=None)
+
+    # --- cameras and barriers ------------------------------------------------------------
+
+    def on_screened(self, screened: Screened) -> None:
+        """Keep the comparison of the reading with the recent cars, for the way back."""
+        self.screened = screened
+
+    def await_opening(self, opening: AwaitedOpening) -> None:
+        """Have the reply wait for the barrier."""
+        self.opening = opening
+
+    def take_opening(self) -> AwaitedOpening:
+        """Hand the awaited opening over to the part that holds the reply."""
+        opening, self.opening = self.opening, None
+        assert opening is not None
+        return opening
 
     @property
     def shut(self) -> str:

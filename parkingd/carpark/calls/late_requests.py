@@ -67,5 +67,5 @@ def renew(call: Call, now: Now) -> bool:
     """Give a late reading a new deadline. Returns False if the call must have no effect."""
     deadline_ms = late_deadline_ms(call.command, now)
     if deadline_ms is not None:
-        call.deadline_ms = deadline_ms
+        call.extend_deadline(deadline_ms)
     return deadline_ms is not None

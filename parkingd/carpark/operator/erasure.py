@@ -87,15 +87,16 @@ def forget_plate(shared: NodeContext, command: ForgetPlate, now: Now) -> Outcome
     dots = []
     now_ms = shared.event_time_ms(now)
     of_holders = _holders_warnings(state.plate_list, listed, now_ms)
-    stays.plates_being_erased = {erased_key(key): key for key in keys}
-    for key in keys:
-        if key == without_region(plate) and not region_of(plate):
-            value = max(state.clock.last, from_ms(now_ms))
-        else:  # An earlier erasure of all regions stays in force.
-            value = all_regions_until(state, erased_key(key)) or ONE_REGION
-        event = shared.replica.mint(Setting(erasure_register(erased_key(key)), value, None), now_ms)
-        dots.append((event.origin, event.seq))
-    stays.plates_being_erased = {}
+    with stays.erasing(keys):
+        for key in keys:
+            if key == without_region(plate) and not region_of(plate):
+                value = max(state.clock.last, from_ms(now_ms))
+            else:  # An earlier erasure of all regions stays in force.
+                value = all_regions_until(state, erased_key(key)) or ONE_REGION
+            event = shared.replica.mint(
+                Setting(erasure_register(erased_key(key)), value, None), now_ms
+            )
+            dots.append((event.origin, event.seq))
     record_action(shared, "forget_plate", command.by, now)
     what = f"{plate} is forgotten; found: {', '.join(found) or 'nothing'}"
     what += "; a hash of it is kept, so that late events are erased too"

@@ -93,7 +93,7 @@ class WarningMonitor:
                 del self._warnings[seen]
                 if warning.kind.severity > Severity.INFO:
                     shared.journal.note_warning("warning_ended", warning, now)
-        shared.outbox.warned.clear()
+        shared.outbox.forget_warned()
         return site
 
     def _check_gates(self, rows: tuple[GateRow, ...], now: Now) -> None:

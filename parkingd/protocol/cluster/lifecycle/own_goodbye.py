@@ -21,7 +21,15 @@ class OwnGoodbye:
         self._may_mint = may_mint
         self.is_in_force = shared.settings.name in shared.goodbyes()
         """Whether this process still lacks a share of the free spaces: it started after a goodbye,
-        or it joined a member that has no share. `FairShares` clears it."""
+        or it joined a member that has no share."""
+
+    def await_share(self) -> None:
+        """Record that this process has no share, even without a recorded goodbye."""
+        self.is_in_force = True
+
+    def on_share_obtained(self) -> None:
+        """Record that this process has a share. The next `tick` withdraws the goodbye."""
+        self.is_in_force = False
 
     def record(self, now: Now) -> None:
         """Record the goodbye, if some member stays. The last node to leave keeps its share of the

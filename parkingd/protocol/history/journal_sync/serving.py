@@ -59,13 +59,17 @@ class JournalServer:
         self._sync = sync
         self._is_filling = is_filling
         self._slots: set[tuple[str, type[Request]]] = set()
-        self.epoch = shared.process
+        self._epoch = shared.process
         """Identifies the numbering of this node's changes. A new process or database has a new
         one."""
 
+    def on_database_replaced(self) -> None:
+        """Begin a new epoch."""
+        self._epoch += 1
+
     def receive(self, name: str, link: Address | Route, request: Request, now: Now) -> None:
         """Pass a member's request to the store."""
-        asker = _Asker(link, request.nonce, (name, type(request)), self.epoch)
+        asker = _Asker(link, request.nonce, (name, type(request)), self._epoch)
         if asker.slot in self._slots or not self._sync.is_usable(now):
             return
         if isinstance(request, PastPush) and not all(map(self._sync.has_event_of, request.lines)):
@@ -73,7 +77,7 @@ class JournalServer:
         self._slots.add(asker.slot)
         match request:
             case PastAsk(epoch=epoch, after=after):
-                changes = ListChanges(after if epoch == self.epoch else 0)
+                changes = ListChanges(after if epoch == self._epoch else 0)
                 self._sync.query(changes, partial(self._respond, asker, self._is_filling()))
             case PastWant(wants=wants):
                 self._read(asker, ReadPage(wants))
@@ -93,8 +97,8 @@ class JournalServer:
         send = partial(self._shared.outbox.send, asker.link)
         if isinstance(answer, Taken):
             send(PastAck(asker.nonce))
-        elif isinstance(answer, Changes) and asker.epoch == self.epoch:
-            send(PastChanges(asker.nonce, self.epoch, *answer, is_filling, serves_totals=True))
+        elif isinstance(answer, Changes) and asker.epoch == self._epoch:
+            send(PastChanges(asker.nonce, self._epoch, *answer, is_filling, serves_totals=True))
         elif isinstance(answer, TotalsPage):
             send(PastTotals(asker.nonce, answer, self._shared.context_wire()))
 

@@ -55,5 +55,5 @@ class JournalSync:
     def on_database_replaced(self, now: Now) -> None:
         """Restart the exchange, because a new database may lack lines, and numbers its changes from
         the start."""
-        self._serving.epoch += 1
+        self._serving.on_database_replaced()
         self.pull.restart(now)
