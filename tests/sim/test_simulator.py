@@ -12,7 +12,7 @@ from parkingd.core.events.kinds import Body, Correction, Enter, Event, Exit, Joi
 from parkingd.core.time.causal import CausalContext
 from parkingd.core.time.ids import dot_cause
 from parkingd.protocol.api.effects import Effects, Publish, Reply
-from parkingd.protocol.cluster.membership.address_book import AddressBook
+from parkingd.protocol.context.address_book import AddressBook
 from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 from parkingd.protocol.wire.messages import Delta, Heartbeat
 from parkingd.protocol.wire.messages import Run as WireRun

@@ -22,7 +22,6 @@ from parkingd.core.lot.registers import SHARE
 from parkingd.core.time.ids import Dot, Now
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.cluster.lifecycle.own_goodbye import OwnGoodbye
-from parkingd.protocol.cluster.membership.address_book import META_ADDRESS_BOOK
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, GONE, Member
 from parkingd.protocol.replica.saved_cells import Urgency
@@ -296,7 +295,7 @@ class FairShares:
         shared = self._shared
         if theirs is None or theirs.has_share or not self.is_on:
             return True
-        return shared.disk.is_failing or shared.replica.cells[META_ADDRESS_BOOK].is_durable
+        return shared.disk.is_failing or shared.address_book.cell.is_durable
 
     def report_for(self, name: str) -> Shares | None:
         """This node's division of the free spaces, for an exchange with this member."""

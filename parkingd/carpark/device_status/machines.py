@@ -146,7 +146,7 @@ class Machines:
         for report in self._exchange.reports(MachineReport):
             if report.node == node:
                 return report.state.hosts == self._exchange.own(MACHINE_SLOT, MachineReport).hosts
-        last = self._shared.whereabouts.get(node)
+        last = self._shared.address_book.get(node)
         return last is not None and last.address.host in (*self.checked.hosts, "127.0.0.1", "::1")
 
     def camera_ports(self) -> dict[str, ApiPort]:

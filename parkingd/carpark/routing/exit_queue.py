@@ -24,7 +24,6 @@ from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.outcome import Failure
-from parkingd.protocol.cluster.membership.address_book import META_ADDRESS_BOOK
 from parkingd.protocol.consensus.requests import FixedDeadline, Request
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
@@ -169,9 +168,7 @@ class ExitQueue:
             return
         if self._recordable_ms is None:
             self._recordable_ms = now.mono_ms
-        is_unconfirmed = (
-            shared.replica.cells[META_ADDRESS_BOOK].value and not shared.clock.was_agreed
-        )
+        is_unconfirmed = shared.address_book.cell.value and not shared.clock.was_agreed
         if is_unconfirmed and now.mono_ms - self._recordable_ms < CLOCK_WAIT_MS:
             return
         for request, packed in self._queued.items():

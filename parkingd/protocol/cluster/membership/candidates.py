@@ -13,7 +13,6 @@ from typing import Final
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
-from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT
 from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
@@ -64,12 +63,10 @@ class CandidateEntry:
 class Candidates:
     """The candidate addresses, and the lookups that returned none."""
 
-    def __init__(
-        self, shared: NodeContext, book: AddressBook, send_hello: Callable[[Address, Now], None]
-    ) -> None:
+    def __init__(self, shared: NodeContext, send_hello: Callable[[Address, Now], None]) -> None:
         """Begin with an empty table. ``send_hello`` sends a hello to an address."""
         self._shared = shared
-        self._book = book
+        self._book = shared.address_book
         self._send_hello = send_hello
         self._entries: dict[Address, CandidateEntry] = {}
         self._waiting: dict[Address, Candidate] = {}

@@ -18,7 +18,6 @@ for `STOPPED_MS` after a goodbye.
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now, ReplicaId
-from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.cluster.membership.failure_detector import FailureDetector
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState
@@ -48,12 +47,10 @@ class Unreached(NamedTuple):
 class ExpectedMembers:
     """The members that `members`, `status` and `digest` show."""
 
-    def __init__(
-        self, shared: NodeContext, detector: FailureDetector, book: AddressBook, now: Now
-    ) -> None:
+    def __init__(self, shared: NodeContext, detector: FailureDetector, now: Now) -> None:
         self._shared = shared
         self._detector = detector
-        self._book = book
+        self._book = shared.address_book
         self.asked_about: tuple[str, ...] = ()
         """The nodes about which the heartbeat asks the members: see `Heartbeat.unreached`."""
         self._since_ms = dict.fromkeys(self._awaited(), now.mono_ms)

@@ -15,7 +15,6 @@ from typing import Final
 
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.facts import LinkFailure
-from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.cluster.membership.candidates import (
     CONFIGURED_SOURCES,
     STATE_SELF,
@@ -42,9 +41,9 @@ FIRST_HELLOS: Final = 2
 class FirstContact:
     """Tracks whether this node is still waiting for the first of its configured peers."""
 
-    def __init__(self, shared: NodeContext, book: AddressBook, table: Candidates) -> None:
+    def __init__(self, shared: NodeContext, table: Candidates) -> None:
         self._shared = shared
-        self._book = book
+        self._book = shared.address_book
         self._table = table
         self._is_done = False
         """This node has reached a peer, or is meant to run alone. The flag is never cleared."""

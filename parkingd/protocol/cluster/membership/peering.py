@@ -16,7 +16,6 @@ from parkingd.protocol.api.effects import (
     Subscribe,
 )
 from parkingd.protocol.api.facts import Candidate
-from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.cluster.membership.address_scope import host_seen_from_here
 from parkingd.protocol.cluster.membership.candidates import STATE_SELF, Candidates
 from parkingd.protocol.cluster.membership.connection_reversal import REDIAL_MS, ConnectionReversal
@@ -75,16 +74,16 @@ class Peering:
     def __init__(self, shared: NodeContext, listener: PeeringListener, now: Now) -> None:
         self._shared = shared
         self._listener = listener
-        self.book = AddressBook(shared)
-        self.table = Candidates(shared, self.book, self.send_hello)
+        self._book = shared.address_book
+        self.table = Candidates(shared, self.send_hello)
         self.connection_reversal = ConnectionReversal(shared, self.send_hello)
         self.name_conflicts = NameConflicts(shared, self.table.on_gossip, now)
         self.outdated = OutdatedNodes(shared, self.table)
         self.other_car_parks = OtherCarParks(shared, self.table)
         self._shared_ids: set[ReplicaId] = set()
         """The replica ids that this node has seen on two machines: see `Hello.is_id_shared`."""
-        self.first_contact = FirstContact(shared, self.book, self.table)
-        self._warnings = SearchWarnings(shared, self.book, self.table, self.first_contact)
+        self.first_contact = FirstContact(shared, self.table)
+        self._warnings = SearchWarnings(shared, self.table, self.first_contact)
         self._next_gossip_ms = now.mono_ms + GOSSIP_INTERVAL_MS
         self._next_lot_query_ms = 0
         self._unconfirmed_lot: bytes | None = None
@@ -92,7 +91,7 @@ class Peering:
         """The replica id that this node is giving up because a clone has it too, and the address of
         that clone."""
         self._original_due_ms = now.mono_ms
-        for candidate in self.book.candidates():
+        for candidate in self._book.candidates():
             self.table.propose(candidate, now)
 
     def tick(self, now: Now) -> None:
@@ -102,7 +101,7 @@ class Peering:
         self.connection_reversal.tick(now)
         self.outdated.tick(now)
         self.other_car_parks.tick(now)
-        self.book.tick()
+        self._book.tick()
         self.first_contact.tick(now)
         self._warnings.tick(now)
         if self._original is not None:
@@ -202,7 +201,7 @@ class Peering:
             shared.has_lot and shared.disk.is_founding_durable,
             tuple(peers)[:HELLO_PEERS_MAX],
             LEVEL,
-            self.book.away(name),
+            self._book.away(name),
             known.last_announced if known is not None else None,
             "" if advertise is None else advertise.host,
             shared.settings.dials_out_only,
@@ -283,7 +282,7 @@ class Peering:
             # It was admitted while it was blank, and has joined the other car park.
             member.dismiss()
             self._listener.on_member_dismissed(member)
-            self.book.remove(member.address)
+            self._book.remove(member.address)
             self._shared.outbox.outgoing.append(Disconnect(member.address, member.pub_port))
         self.other_car_parks.refuse(sender, address, now)
         if isinstance(sender.link, Route):
@@ -296,7 +295,7 @@ class Peering:
         behind a partition."""
         if holder is not None and (holder.has_ended or _is_same_process(holder, sender, hello)):
             return
-        last = self.book.get(sender.name)
+        last = self._book.get(sender.name)
         if last is None or last.replica != sender.replica:
             return
         if not self._is_one_machine(last.host, address.host):
@@ -344,7 +343,7 @@ class Peering:
             needs_answer = True
             if isinstance(sender.link, Address):
                 self.table.mark(address, STATE_SELF, "this node")
-                self.book.remove(address)
+                self._book.remove(address)
         if needs_answer and isinstance(sender.link, Route):
             self._answer(sender, sender.link, hello, now)
 
@@ -434,7 +433,7 @@ class Peering:
         shared.outbox.outgoing.append(Subscribe(address.host, member.pub_port))
         if member.heard_on(sender.link):
             shared.questions.make_nonces_unique()
-        self.book.note(member)
+        self._book.note(member)
         self._learn_addresses(sender.name, address.host, hello, now)
         if has_changed:
             self._announce_newer_members(member, now)
@@ -453,7 +452,7 @@ class Peering:
         for gossiped in hello.away:
             if host := translated(gossiped.host):
                 missing = gossiped._replace(host=host)
-                if not self.table.is_taken(missing.address) and self.book.on_gossip(missing):
+                if not self.table.is_taken(missing.address) and self._book.on_gossip(missing):
                     self.table.propose(Candidate(missing.address, f"from {name}"), now)
 
     def _keeps_address(self, member: Member, sender: Sender, now: Now) -> bool:

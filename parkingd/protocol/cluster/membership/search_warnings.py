@@ -21,7 +21,6 @@ from parkingd.core.time.ids import Now
 from parkingd.protocol.api.effects import Level, Probe
 from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.cluster.membership.address_book import AddressBook
 from parkingd.protocol.cluster.membership.candidates import CandidateEntry, Candidates
 from parkingd.protocol.cluster.membership.first_contact import FirstContact
 from parkingd.protocol.context.node_context import NodeContext
@@ -50,11 +49,9 @@ _OTHER_CLUSTER: Final = LinkFailure.OTHER_CLUSTER.value
 class SearchWarnings:
     """Checks once a second whether discovery has found the expected nodes."""
 
-    def __init__(
-        self, shared: NodeContext, book: AddressBook, table: Candidates, first: FirstContact
-    ) -> None:
+    def __init__(self, shared: NodeContext, table: Candidates, first: FirstContact) -> None:
         self._shared = shared
-        self._book = book
+        self._book = shared.address_book
         self._table = table
         self._first = first
         self._since_ms: dict[WarningKind, int] = {}

@@ -18,8 +18,8 @@ from typing import Final
 
 from parkingd.core.time.ids import ReplicaId
 from parkingd.protocol.api.facts import Candidate
-from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import ALIVE, LEFT, Member
+from parkingd.protocol.members import ALIVE, LEFT, Member, Members
+from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_cells import Urgency
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
 from parkingd.protocol.wire.messages import Address, Whereabouts
@@ -36,11 +36,13 @@ ADDRESSES_MAX: Final = HELLO_PEERS_MAX
 class AddressBook:
     """The last known address of each member, by name."""
 
-    def __init__(self, shared: NodeContext) -> None:
-        self._shared = shared
-        self._cell = shared.replica.cells.register(META_ADDRESS_BOOK, Urgency.STARTS_BATCH)
-        self._entries = shared.whereabouts
-        self._entries |= unpack_address_book(self._cell.value)
+    def __init__(self, replica: Replica, members: Members) -> None:
+        self._own_name = replica.settings.name
+        self._state = replica.state
+        self._members = members
+        self.cell = replica.cells.register(META_ADDRESS_BOOK, Urgency.STARTS_BATCH)
+        """The saved entries; read only."""
+        self._entries = unpack_address_book(self.cell.value)
         self._released: frozenset[ReplicaId] = frozenset()
         """The value of `LotMetadata.released` at the last `tick`."""
 
@@ -65,7 +67,7 @@ class AddressBook:
     def missing(self) -> list[str]:
         """Names of the members that are not alive and did not say goodbye since this process
         started."""
-        get = self._shared.members.get
+        get = self._members.get
         members = ((name, get(name)) for name in self._entries)
         return [name for name, m in members if m is None or m.state not in (ALIVE, LEFT)]
 
@@ -82,18 +84,18 @@ class AddressBook:
 
     def away(self, but: str | None) -> tuple[Whereabouts, ...]:
         """The entries of the members that are not alive, except for the member named ``but``."""
-        alive = {member.name for member in self._shared.members.alive()}
+        alive = {member.name for member in self._members.alive()}
         return tuple(e for n, e in self._entries.items() if n not in alive and n != but)
 
     def on_gossip(self, entry: Whereabouts) -> bool:
         """Store an address that another member has gossiped. Returns False if it is ignored."""
-        shared, name = self._shared, entry.name
-        known, member = self._entries.get(name), shared.members.get(name)
+        name = entry.name
+        known, member = self._entries.get(name), self._members.get(name)
         is_old = known is not None and known.incarnation >= entry.incarnation
         is_alive = member is not None and member.state is ALIVE
-        if is_old or is_alive or name == shared.settings.name:
+        if is_old or is_alive or name == self._own_name:
             return False
-        if shared.replica.state.metadata.is_forgotten(entry.replica):
+        if self._state.metadata.is_forgotten(entry.replica):
             return False
         if known is None and len(self._entries) >= ADDRESSES_MAX:
             return False
@@ -107,7 +109,7 @@ class AddressBook:
 
     def tick(self) -> None:
         """Remove the members that were forgotten since the last call."""
-        metadata = self._shared.replica.state.metadata
+        metadata = self._state.metadata
         if metadata.released is not self._released:
             self._released = metadata.released
             self._keep(
@@ -116,18 +118,18 @@ class AddressBook:
 
     def _make_room(self) -> None:
         """Drop the oldest entry, if possible of a member that is not alive."""
-        alive = {member.name for member in self._shared.members.all() if member.state is ALIVE}
+        alive = {member.name for member in self._members.all() if member.state is ALIVE}
         oldest = next((name for name in self._entries if name not in alive), None)
         del self._entries[oldest if oldest is not None else next(iter(self._entries))]
 
     def _keep(self, entries: dict[str, Whereabouts]) -> None:
         if len(entries) < len(self._entries):
-            self._entries = self._shared.whereabouts = entries
+            self._entries = entries
             self._save()
 
     def _save(self) -> None:
         entries = {n: (e.replica, e.host, e.port, e.incarnation) for n, e in self._entries.items()}
-        self._cell.set(json.dumps(entries).encode())
+        self.cell.set(json.dumps(entries).encode())
 
 
 def unpack_address_book(packed: bytes) -> dict[str, Whereabouts]:
