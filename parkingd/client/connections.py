@@ -165,7 +165,7 @@ class Connections:
                     answer = client.call(verb, args, left_s, first_ms, take if take_items else None)
                 decided(answer)
             except LocalError as error:
-                raise senseless(error) from None
+                raise invalid_request(error) from None
             except Error as error:
                 if not retries.pause_after(error, client, () if once else TRANSIENT):
                     doubt = may_have(verb) if retries.doubt else ""
@@ -206,7 +206,7 @@ def closed() -> Error:
     return Error(CODE_CLOSED, "the program has closed this car park", "connect again")
 
 
-def senseless(error: LocalError) -> Refused:
+def invalid_request(error: LocalError) -> Refused:
     """Build the exception for an invalid request that was never sent."""
     return Refused("usage", str(error), error.hint)
 

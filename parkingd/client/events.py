@@ -10,7 +10,7 @@ from itertools import chain
 from typing import Final
 
 from parkingd.client.answers import Event
-from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, senseless
+from parkingd.client.connections import CODE_CLOSED, Connections, closed, error_of, invalid_request
 from parkingd.client.control.choice import NodeChoice
 from parkingd.client.control.client import ControlClient
 from parkingd.client.errors import Error
@@ -127,7 +127,7 @@ def coming_events(
         try:
             start = Cursor("", after) if isinstance(after, int) else Cursor.parse(after, "after")
         except LocalError as error:
-            raise senseless(error) from None
+            raise invalid_request(error) from None
     return Events(_events_of(reader, follow(journal, start, reconnect_s), after))
 
 
@@ -151,7 +151,7 @@ def _end(reader: _PoolReader, journal: JournalPages) -> JournalPage:
     except Error as error:
         raise error_of(error) from None
     except LocalError as error:
-        raise senseless(error) from None
+        raise invalid_request(error) from None
     finally:
         reader.close()
 
@@ -173,6 +173,6 @@ def _events_of(
         if error.code != CODE_CLOSED:
             raise error_of(error) from None
     except LocalError as error:
-        raise senseless(error) from None
+        raise invalid_request(error) from None
     finally:
         reader.close()

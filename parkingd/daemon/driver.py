@@ -160,7 +160,7 @@ class NodeDriver:
             self.node.submit(OwnRequest.STATUS, ReadStatus(), now.mono_ms + 1_000, now)
         background = self.node.background
         if background.is_pending(now) and (
-            now.mono_ms >= self._rest_until_ms or background.is_awaited(now)
+            now.mono_ms >= self._rest_until_ms or background.is_urgent(now)
         ):
             self._begin_step()
         self.pump()

@@ -131,13 +131,13 @@ class CurrentStore:
 
         self.store.query_past(job.query, on_done)
 
-    def copy_to(self, path: Path, *, is_awaited: bool = False) -> None:
+    def copy_to(self, path: Path, *, is_urgent: bool = False) -> None:
         """Make a backup and wait for it. Call this from another thread. Raises StorageError.
-        ``is_awaited``: see `system.pace`."""
+        ``is_urgent``: see `system.pace`."""
         results: SimpleQueue[StorageError | None] = SimpleQueue()
         try:
             self._loop.call_soon_threadsafe(
-                lambda: self.store.backup(path, results.put, is_awaited=is_awaited)
+                lambda: self.store.backup(path, results.put, is_urgent=is_urgent)
             )
         except RuntimeError:
             raise StorageError("the daemon stopped before the backup was made") from None
@@ -153,7 +153,7 @@ class CurrentStore:
             require_space(data_dir.path, data_dir.database.stat().st_size + CHECKPOINT_BYTES)
             path = data_dir.path / _OUTGOING
             try:
-                self.copy_to(path, is_awaited=True)
+                self.copy_to(path, is_urgent=True)
                 return path.open("rb")
             finally:
                 remove_staged(path)

@@ -52,7 +52,7 @@ class EphemeralStore:
     def watch(self) -> None:
         """Do nothing, because there is no disk to watch."""
 
-    def backup(self, path: Path, on_done: OnBackup, *, is_awaited: bool = True) -> None:
+    def backup(self, path: Path, on_done: OnBackup, *, is_urgent: bool = True) -> None:
         """Report an error, because there is nothing to copy."""
         on_done(nothing_to_copy())
 

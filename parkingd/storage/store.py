@@ -218,15 +218,15 @@ class SqliteStore:
                 self._reported_slow_ms = slow_ms
                 self._on_fact(StorageSlow(slow_ms))
 
-    def backup(self, path: Path, on_done: OnBackup, *, is_awaited: bool = True) -> None:
+    def backup(self, path: Path, on_done: OnBackup, *, is_urgent: bool = True) -> None:
         """Copy the database, with all that was submitted before, to a new file of mode 0600.
 
         The copy begins when no erasure is unfinished, and commits go on meanwhile. ``on_done`` is
         called from another thread, with None or the error. A database that is restored from the
         copy takes a new replica id.
-        ``is_awaited``: see `system.pace`.
+        ``is_urgent``: see `system.pace`.
         """
-        self._queue.put(BackupJob(path, on_done, is_awaited))
+        self._queue.put(BackupJob(path, on_done, is_urgent))
 
     def read_journal(self, query: LineQuery, on_done: OnLines) -> None:
         """Read lines of the journal, with those that were submitted before.
@@ -608,7 +608,7 @@ class SqliteStore:
         except Exception as error:  # noqa: BLE001 - see `request_errors`
             self._on_error(error)
             results = [_failed_query(job.what, error)]
-        self._pace.end_step(is_awaited=not job.is_background)
+        self._pace.end_step(is_urgent=not job.is_background)
         if results:
             job.on_done(results[0])
         elif job.cpu_s >= LONG_JOB_S:  # Long jobs that took turns would each count the same lines.

@@ -3,7 +3,7 @@
 1. The work runs in steps. A step ends after `STEP_S`, which is measured on the clock. So a slow
    processor, a CPU quota and a slow disk all make the step do less.
 2. A step writes at most `STEP_BYTES` to a file, and then syncs that file.
-3. After a step, the work rests `REST_FACTOR` times as long as the step took. Work that is *awaited*
+3. After a step, the work rests `REST_FACTOR` times as long as the step took. Work that is *urgent*
    does not rest: a client waits for its result, or decisions need it.
 """
 
@@ -38,9 +38,9 @@ class Pace:
         """Whether the step may go on."""
         return time.monotonic() - self._began_s < STEP_S
 
-    def end_step(self, *, is_awaited: bool = False) -> None:
+    def end_step(self, *, is_urgent: bool = False) -> None:
         """Start the rest that the step has earned."""
-        if not is_awaited:
+        if not is_urgent:
             now_s = time.monotonic()
             self._rest_until_s = now_s + min(REST_FACTOR * (now_s - self._began_s), REST_S_MAX)
 
@@ -49,9 +49,9 @@ class Pace:
         """The remaining time of the rest."""
         return max(0.0, self._rest_until_s - time.monotonic())
 
-    def sleep_between_steps(self, *, is_awaited: bool = False) -> None:
+    def sleep_between_steps(self, *, is_urgent: bool = False) -> None:
         """End a step, sleep through its rest, and begin the next. For work that has a thread of its
         own."""
-        self.end_step(is_awaited=is_awaited)
+        self.end_step(is_urgent=is_urgent)
         time.sleep(self.wait_s)
         self.begin_step()

@@ -30,7 +30,7 @@ _LIST_LENGTH_MAX: Final = 1_000
 """The longest text of rows or of dates."""
 
 
-def _rows(text: str) -> tuple[Terms, ...]:
+def _parse_rows(text: str) -> tuple[Terms, ...]:
     """Parse a text of hours, of several rows, or `NO_HOURS`. Raises ValueError."""
     if text.strip().lower() == NO_HOURS:
         return ()
@@ -50,7 +50,7 @@ WEEKLY_ARGUMENTS: Final = (
     Argument("days", DAYS, "The weekdays on which it applies, such as mon-fri"),
     Argument(
         "hours",
-        typed_text(_rows, "06:00-19:00", _LIST_LENGTH_MAX),
+        typed_text(_parse_rows, "06:00-19:00", _LIST_LENGTH_MAX),
         f"The hours at which it applies, such as 06:00-19:00, or days with their own hours, such"
         f" as '{EXAMPLE_ROWS}'; {NO_HOURS} removes days and hours",
     ),
@@ -92,7 +92,7 @@ def prepare_admission(fields: dict[str, object]) -> dict[str, object]:
 def _take_rows(fields: dict[str, object]) -> tuple[Terms, ...]:
     """Remove `WEEKLY_ARGUMENTS` from the fields. Returns the rows."""
     days, hours, zone = (str(fields.pop(it.name) or "") for it in WEEKLY_ARGUMENTS)
-    rows = tuple(it._replace(zone=zone) for it in _rows(hours))
+    rows = tuple(it._replace(zone=zone) for it in _parse_rows(hours))
     if not names_days(hours):
         return (rows[0]._replace(days=days),)
     if not rows:

@@ -68,7 +68,7 @@ class RowImport:
         try:
             for row in (it for it in rows if it.change != DROP):
                 write.check_end(key, row.until_ms)
-            entries = _exchanged(before, rows, write.now_ms)
+            entries = _apply_rows(before, rows, write.now_ms)
             entries = ticket_changes.imported(entries, given, write.now_ms)
             if not write.change(key, entries, reason):
                 self._unchanged += [it.line for it in rows]
@@ -109,23 +109,23 @@ class RowImport:
         return ImportResult(accepted, len(unchanged), failed, tuple(warnings), skipped)
 
 
-def _exchanged(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) -> list[Ticket]:
+def _apply_rows(entries: Sequence[Ticket], rows: Sequence[ListRow], now_ms: int) -> list[Ticket]:
     """Apply the rows to a plate's entries: drop some and add others. Raises ValueError if an entry
     to drop has been changed meanwhile, because the changed entry would stay."""
-    dropped = {_shown(it.ticket) for it in rows if it.change == DROP}
+    dropped = {_shown_fields(it.ticket) for it in rows if it.change == DROP}
     added = [it for it in rows if it.change == ADD]
-    listed = {_shown(it) for it in entries}
-    old = [it for it in entries if _shown(it) in dropped]
-    kept = [it for it in entries if _shown(it) not in dropped]
+    listed = {_shown_fields(it) for it in entries}
+    old = [it for it in entries if _shown_fields(it) in dropped]
+    kept = [it for it in entries if _shown_fields(it) not in dropped]
     missing = [it for it in dropped - listed if it.end > now_ms]
     if added:
-        is_repeated = all(_shown(it.ticket) in listed for it in added)
+        is_repeated = all(_shown_fields(it.ticket) in listed for it in added)
     else:
-        is_repeated = {*map(_name, missing)}.isdisjoint(map(_name, kept))
+        is_repeated = {*map(_identity, missing)}.isdisjoint(map(_identity, kept))
     if missing and not is_repeated:
         raise ValueError(ENTRY_CHANGED)
-    present = {_shown(it) for it in kept}
-    new = [it for it in added if _shown(it.ticket) not in present]
+    present = {_shown_fields(it) for it in kept}
+    new = [it for it in added if _shown_fields(it.ticket) not in present]
     starts = {it.start for it in old}
     new.sort(key=lambda it: (not it.is_booking, it.ticket.start not in starts))
     return kept + [_successor(it, old) for it in new]
@@ -150,12 +150,12 @@ def _successor(row: ListRow, dropped: list[Ticket]) -> Ticket:
     return ticket_changes.merged(old if row.is_booking else old._replace(booking=None), Row(new))
 
 
-def _name(entry: Ticket) -> tuple[object, ...]:
+def _identity(entry: Ticket) -> tuple[object, ...]:
     """The fields by which an edited entry is recognised, because an edit seldom changes them."""
     return entry.is_denied, entry.owner, group_key(entry.group), entry.start
 
 
-def _shown(entry: Ticket) -> Ticket:
+def _shown_fields(entry: Ticket) -> Ticket:
     """Reduce an entry to the fields that `list` shows. A row identifies an entry by those."""
     zone = zone_name(entry.zone)
     return entry._replace(zone=zone, booking=None, block_source=entry.owner, unknown=())

@@ -70,7 +70,7 @@ class PassageRecording:
         """Record a reading, and return its response. None means that the events so far are not
         committed yet, and the command must be performed again when the etcd quorum has confirmed
         them."""
-        outcome = self._perform(command, now)
+        outcome = self._apply_to_passage(command, now)
         shared = self._shared
         if not isinstance(outcome, Entry | Exit):
             return outcome
@@ -92,7 +92,7 @@ class PassageRecording:
             return None
         return reading
 
-    def _perform(self, command: Reading, now: Now) -> Outcome | None:
+    def _apply_to_passage(self, command: Reading, now: Now) -> Outcome | None:
         if isinstance(command, BackOut):
             return self._back_out(command, now)
         placed = self._place(command, now)
@@ -102,7 +102,9 @@ class PassageRecording:
             return placed
         if placed.step is PassageStep.WITHDRAW:
             self._waiting_cars.withdraw_leg(placed, now)
-            return None if self._shared.replica.draft.is_open else self._perform(command, now)
+            return (
+                None if self._shared.replica.draft.is_open else self._apply_to_passage(command, now)
+            )
         if placed.step is PassageStep.RECORD:
             outcome = self._record(command, placed, now)
         elif placed.step is PassageStep.CORRECT:

@@ -141,11 +141,11 @@ class Show:
         """Remember the cars that are inside when the replay begins."""
         self._inside = {each.plate for each in movements}
 
-    def run(self, arrivals: Iterator[DueMovement], speed: float, seconds: float | None) -> None:
+    def run(self, movements: Iterator[DueMovement], speed: float, seconds: float | None) -> None:
         """Replay the cars until the day ends, ``seconds`` have passed or the user quits."""
         began_s = time.monotonic()
         ends_s = float("inf") if seconds is None else began_s + seconds
-        for at_s, movement in arrivals:
+        for at_s, movement in movements:
             due_s = began_s + (at_s - BEGINS_AT_S) / speed
             if not self._wait_until(min(due_s, ends_s)) or due_s > ends_s:
                 return
@@ -227,7 +227,7 @@ def opening_of(steps: Sequence[DayStep]) -> list[Movement]:
     return list(inside.values())
 
 
-def arrivals_of(steps: Sequence[DayStep]) -> Iterator[DueMovement]:
+def movements_of(steps: Sequence[DayStep]) -> Iterator[DueMovement]:
     """The movements after the start, spread evenly between the operator's readings."""
     for before, step in pairwise(steps):
         begins_s, ends_s = second_of(before), second_of(step)
@@ -315,7 +315,7 @@ def _play(session: Session) -> int:
         _say(office.task)
 
         def play() -> None:
-            show.run(arrivals_of(steps), args.speed, args.seconds)
+            show.run(movements_of(steps), args.speed, args.seconds)
             if args.seconds is None and office.is_visited and dashboard.wait(0):
                 dashboard.announce("the day is over; the office stays open until Ctrl-C")
                 show.idle(lanes.restart_killed)

@@ -22,7 +22,7 @@ _ENUM_SETTINGS: Final = {r.name: r.values for r in RULES.values() if isinstance(
 _NAME_SETTINGS: Final = tuple(r.name for r in RULES.values() if r.values is None)
 
 
-def _rows(rule: registers.Rule) -> Table:
+def _help_rows(rule: registers.Rule) -> Table:
     """The row of a setting, and one more for each word that it accepts."""
     values = {ADDRESS: "IPv4, or none", _ZONE: "zone, or none"}.get(rule.name, "a name, or ''")
     words = rule.values if isinstance(rule.values, dict) else {}
@@ -49,7 +49,7 @@ SETTING_TABLE: Final[Table] = (
      "the occupancy, in percent, that is shown as almost full"),
     ("full", "1 to 100", str(registers.DEFAULT_THRESHOLDS.full),
      "the occupancy, in percent, that is shown as full"),
-    *(row for rule in RULES.values() for row in _rows(rule)),
+    *(row for rule in RULES.values() for row in _help_rows(rule)),
     (HOLIDAYS, "dates or none", NO_HOLIDAYS,
      "the dates on which no gate's open hours apply, and the hours of admit let no visitor in"),
 )  # fmt: skip

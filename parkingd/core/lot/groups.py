@@ -171,13 +171,13 @@ class GroupSpaces:
         """The free spaces of the groups that have any."""
         self._left_total = 0
         for key in groups:
-            self.add_cars(key, 0)
+            self.change_inside(key, 0)
 
     def set_totals(self, free: int, plateless: int) -> None:
         """Take the present values of `free` and `plateless` from the whole lot."""
         self.free, self.plateless = free, plateless
 
-    def add_cars(self, key: str, count: int) -> None:
+    def change_inside(self, key: str, count: int) -> None:
         """Change the number of cars inside of the group with this `group_key`."""
         inside = self.inside.pop(key, 0) + count
         if inside:

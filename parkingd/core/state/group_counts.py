@@ -257,10 +257,10 @@ class GroupCounts:
         their previous group."""
         if slot in self._counted:
             key, counted = self._counted.pop(slot)
-            self._spaces.add_cars(key, -counted)
+            self._spaces.change_inside(key, -counted)
         if group:
             self._counted[slot] = group_key(group), cars
-            self._spaces.add_cars(group_key(group), cars)
+            self._spaces.change_inside(group_key(group), cars)
 
     def _note_span(self, since_ms: int, until_ms: int, slot: str) -> None:
         self._valid_from_ms = max(self._valid_from_ms, since_ms)

@@ -206,7 +206,7 @@ class TombstoneCollector:
             for tombstone in tombstones_of_origin(state.stays, origin, after, upto, left):
                 left -= 1
                 overdue_ms = before_ms - physical_ms(tombstone_time(tombstone))
-                if overdue_ms < 0 or not self._is_thin(tombstone, overdue_ms, now):
+                if overdue_ms < 0 or not self._try_thin(tombstone, overdue_ms, now):
                     break
                 self._thinned[origin] = tombstone.seq
 
@@ -217,7 +217,7 @@ class TombstoneCollector:
         first = tombstones_of_origin(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(tombstone_time(first[0])) <= before_ms
 
-    def _is_thin(self, tombstone: Tombstone, overdue_ms: int, now: Now) -> bool:
+    def _try_thin(self, tombstone: Tombstone, overdue_ms: int, now: Now) -> bool:
         """Remove the request ids from this tombstone, unless they are still needed to hide a stay.
         Returns False if the caller must try again later."""
         thin = thinned(tombstone)

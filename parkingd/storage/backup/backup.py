@@ -39,7 +39,7 @@ class BackupJob(NamedTuple):
     path: Path
     on_done: OnBackup
     """Called once, perhaps from another thread."""
-    is_awaited: bool
+    is_urgent: bool
 
 
 class Backups:
@@ -53,7 +53,7 @@ class Backups:
 
     def make(self, database: Database, job: BackupJob, serve: Serve) -> None:
         """Copy the database, and start the verification of the copy."""
-        path, on_done, is_awaited = job
+        path, on_done, is_urgent = job
         if os.path.lexists(path) or path in self._verifying:
             on_done(_exists(path))
             return
@@ -61,7 +61,7 @@ class Backups:
         try:
             remove_database(partial)  # A daemon that was killed during a backup has left it.
             os.close(os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))
-            _copy(database, partial, serve, is_awaited=is_awaited)
+            _copy(database, partial, serve, is_urgent=is_urgent)
         except (sqlite3.Error, OSError, StorageError) as error:
             on_done(self._discard(database, path, partial, error))
             return
@@ -78,12 +78,12 @@ class Backups:
             thread.join()
 
     def _finish(self, database: Database, job: BackupJob, partial: Path) -> None:
-        path, on_done, is_awaited = job
+        path, on_done, is_urgent = job
         pace = Pace()
 
         def rest_if_due() -> None:
             if not pace.has_time:
-                pace.sleep_between_steps(is_awaited=is_awaited or self._is_closing)
+                pace.sleep_between_steps(is_urgent=is_urgent or self._is_closing)
 
         failure = None
         try:
@@ -123,7 +123,7 @@ class Backups:
         return StorageError(f"cannot write the backup {path}: {why}", hint)
 
 
-def _copy(database: Database, path: Path, serve: Serve, *, is_awaited: bool) -> None:
+def _copy(database: Database, path: Path, serve: Serve, *, is_urgent: bool) -> None:
     """Copy the database into this file, and sync the file after each step."""
     pace = Pace()
     errors: list[OSError] = []
@@ -142,7 +142,7 @@ def _copy(database: Database, path: Path, serve: Serve, *, is_awaited: bool) -> 
             serve(SYNC_POLL_S)
         if errors:
             raise errors[0]
-        pace.end_step(is_awaited=is_awaited)
+        pace.end_step(is_urgent=is_urgent)
         while wait_s := pace.wait_s:
             serve(wait_s)
         pace.begin_step()

@@ -260,7 +260,7 @@ def _transfer(source: Path, path: Path) -> None:
     partial = _partial(path)
     try:
         with source.open("rb") as original, open(partial, "xb", opener=_private) as copy:
-            writer = PacedWriter(copy, is_awaited=False)  # Two partitions may share a card.
+            writer = PacedWriter(copy, is_urgent=False)  # Two partitions may share a card.
             shutil.copyfileobj(original, writer, STEP_BYTES)
             writer.sync()
         evict_from_cache(partial)

@@ -99,7 +99,7 @@ def _copy(path: Path, draft: Path) -> None:
     require_space(path.parent, path.stat().st_size + SPARE_BYTES)
     draft.touch(0o600, exist_ok=False)
     with path.open("rb") as original, draft.open("wb") as copy:
-        writer = PacedWriter(copy, is_awaited=False)
+        writer = PacedWriter(copy, is_urgent=False)
         shutil.copyfileobj(original, writer, STEP_BYTES)
         writer.sync()
 

@@ -100,7 +100,7 @@ def salvage(readable: Readable) -> Persist | None:
         records = _repaired(
             records, replayed, state, trusts_log=readable.is_log_intact is not False
         )
-        meta = _incomplete_meta(meta, state, replayed)
+        meta = _meta_awaiting_repair(meta, state, replayed)
     if state.metadata.founding() is None and state.context.highest(AGREED):
         # Such a state matches no position of the agreed log, from which an empty node can start.
         return Persist(meta=((META_EXIT_QUEUE, meta.get(META_EXIT_QUEUE, b"")),))
@@ -177,7 +177,7 @@ def _repaired(
     return kept | from_log if trusts_log else from_log | kept
 
 
-def _incomplete_meta(
+def _meta_awaiting_repair(
     meta: dict[str, bytes], state: LotState, replayed: LotState
 ) -> dict[str, bytes]:
     """The meta values of a state that waits for a repair."""

@@ -9,9 +9,9 @@ from parkingd.system.pace import STEP_BYTES, Pace
 class PacedWriter:
     """Writes to a file by the rule of `system.pace`. It blocks the calling thread."""
 
-    def __init__(self, file: IO[bytes], *, is_awaited: bool) -> None:
+    def __init__(self, file: IO[bytes], *, is_urgent: bool) -> None:
         self._file = file
-        self._is_awaited = is_awaited
+        self._is_urgent = is_urgent
         self._unsynced = 0
         self._pace = Pace()
         self._pace.begin_step()
@@ -20,7 +20,7 @@ class PacedWriter:
         """Write data of at most `STEP_BYTES`, and return its size. Raises OSError."""
         if self._unsynced + len(data) > STEP_BYTES:
             self.sync()
-            self._pace.sleep_between_steps(is_awaited=self._is_awaited)
+            self._pace.sleep_between_steps(is_urgent=self._is_urgent)
         self._unsynced += len(data)
         return self._file.write(data)
 

@@ -140,7 +140,7 @@ class LatestLines:
         where = f"""{block} AND (at_ms >= CASE gate WHEN 0 THEN 0 {" ".join(full)} ELSE 0 END
             OR type NOT IN {AT_GATE} AND {_HAS_AUTHOR}) AND {_LIST} IS NOT NULL"""
         columns = f"{_LIST}, at_ms, seq, {_HAS_AUTHOR}"
-        for key, at_ms, seq, has_author in _rows(self._connection, columns, where, *values):
+        for key, at_ms, seq, has_author in _select_rows(self._connection, columns, where, *values):
             lists[key].append((at_ms, seq))
             if key >= _CORRECTIONS and has_author:
                 lists[0].append((at_ms, seq))
@@ -172,7 +172,9 @@ def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[Past
             found = (it for it in search.find(plates, match) if it not in final)
             if wanted := [it for it in found if not is_unreadable(it)]:
                 values = first, last, json.dumps(wanted), query.since_ms
-                for plate, at_ms, seq in _rows(connection, "plate, at_ms, seq", _CARS, *values):
+                for plate, at_ms, seq in _select_rows(
+                    connection, "plate, at_ms, seq", _CARS, *values
+                ):
                     latest[plate] = max(latest.get(plate, (0, 0)), (at_ms, seq))
                 latest = dict(nlargest(count - len(seqs), latest.items(), key=itemgetter(1)))
             yield
@@ -199,7 +201,9 @@ def _blocks(connection: sqlite3.Connection, first: int, last: int) -> Iterator[t
         yield max(first, last + 1), end
 
 
-def _rows(connection: sqlite3.Connection, columns: str, where: str, *values: Value) -> list[Any]:
+def _select_rows(
+    connection: sqlite3.Connection, columns: str, where: str, *values: Value
+) -> list[Any]:
     sql = f"SELECT json_group_array(json_array({columns})) FROM journal NOT INDEXED WHERE {where}"
     with decoding("a line of the journal"):
         return list(json.loads(connection.execute(sql, values).fetchone()[0]))

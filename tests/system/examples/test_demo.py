@@ -29,8 +29,8 @@ from parkingd.cli.demo.show import (
     BEGINS_AT_S,
     Dashboard,
     Show,
-    arrivals_of,
     morning_zone,
+    movements_of,
     opening_of,
     past_of,
 )
@@ -318,7 +318,7 @@ def show_of(nodes: FakeNodes, waits: int = 100_000, seconds: float | None = None
     show = Show(nodes, FakeDashboard(waits), kill_every_s=20.0)
     nodes.import_cars(opening_of(steps))
     show.open(opening_of(steps))
-    show.run(arrivals_of(steps), 300.0, seconds)
+    show.run(movements_of(steps), 300.0, seconds)
     return show
 
 
@@ -337,7 +337,7 @@ def test_the_demo_kills_no_more_daemons_once_the_visitor_causes_faults() -> None
     nodes = FakeNodes(404)
     show = Show(nodes, FakeDashboard(100_000), 20.0, may_kill=lambda: not nodes.incidents)
     park = DAYS["ulm"]
-    show.run(arrivals_of(list(steps_of(read_day(DATA / park.file, park.spaces), 1))), 300.0, None)
+    show.run(movements_of(list(steps_of(read_day(DATA / park.file, park.spaces), 1))), 300.0, None)
     assert nodes.incidents == [("killed", "gary"), ("started", "gary")]
 
 
@@ -368,7 +368,7 @@ def test_the_past_peaks_by_day_and_leads_to_the_cars_of_the_morning(hour: int) -
 def test_the_demo_follows_the_occupancy_of_the_day(day: str) -> None:
     park = DAYS[day]
     steps = list(steps_of(read_day(DATA / park.file, park.spaces), seed=1))
-    opening, arrivals = opening_of(steps), list(arrivals_of(steps))
+    opening, arrivals = opening_of(steps), list(movements_of(steps))
     assert all(movement.enters for movement in opening)
     assert [each.at_s for each in arrivals] == sorted(each.at_s for each in arrivals)
     assert arrivals[0].at_s >= BEGINS_AT_S

@@ -41,13 +41,13 @@ def store(tmp_path, facts):
         assert store.close(TIMEOUT_S)
 
 
-@pytest.mark.parametrize("is_awaited", [False, True])
+@pytest.mark.parametrize("is_urgent", [False, True])
 def test_no_sync_of_a_backup_covers_much_more_than_one_step(
-    store, tmp_path, monkeypatch, is_awaited
+    store, tmp_path, monkeypatch, is_urgent
 ):
     sizes, results = [0], queue.SimpleQueue()
     monkeypatch.setattr(backup, "_sync", lambda path: sizes.append(path.stat().st_size))
-    store.backup(tmp_path / "copy.db", results.put, is_awaited=is_awaited)
+    store.backup(tmp_path / "copy.db", results.put, is_urgent=is_urgent)
     assert results.get(timeout=TIMEOUT_S) is None
     assert sizes[-1] == (tmp_path / "copy.db").stat().st_size > 2 * STEP_BYTES
     assert max(b - a for a, b in pairwise(sizes)) <= STEP_BYTES + 2 * 1024 * COPY_CACHE_KIB
@@ -87,7 +87,7 @@ def test_a_file_is_synced_after_each_step(tmp_path, monkeypatch):
     sizes = []
     monkeypatch.setattr(os, "fsync", lambda file: sizes.append(os.fstat(file).st_size))
     with (tmp_path / "file").open("wb") as file:
-        writer = PacedWriter(file, is_awaited=True)
+        writer = PacedWriter(file, is_urgent=True)
         for _ in range(5):
             writer.write(bytes(STEP_BYTES // 2))
         writer.sync()

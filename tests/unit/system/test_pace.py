@@ -25,14 +25,14 @@ def test_a_step_ends_by_the_clock(clock):
 
 
 @pytest.mark.parametrize(
-    ("took_s", "is_awaited", "rest_s"),
+    ("took_s", "is_urgent", "rest_s"),
     [(0.01, False, REST_FACTOR * 0.01), (7, False, REST_S_MAX), (0.01, True, 0)],
 )
-def test_the_rest_follows_from_the_time_of_the_step(clock, took_s, is_awaited, rest_s):
+def test_the_rest_follows_from_the_time_of_the_step(clock, took_s, is_urgent, rest_s):
     pace = Pace()
     pace.begin_step()
     clock.now_s += took_s
-    pace.end_step(is_awaited=is_awaited)
+    pace.end_step(is_urgent=is_urgent)
     assert pace.wait_s == pytest.approx(rest_s)
     clock.now_s += rest_s
     assert pace.wait_s == pytest.approx(0)

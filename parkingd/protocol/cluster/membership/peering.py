@@ -251,15 +251,15 @@ class Peering:
             return
         self._note_shared_id(sender, hello, address, holder)
         self._listener.on_hello(sender, hello, now)
-        self._respond(sender, hello, address, now)
+        self._reply_or_greet(sender, hello, address, now)
         self._admit(sender, hello, now)
         if is_other_car_park:
             self.send_hello(address, now)  # Only this hello names the sender's lot.
         self._warnings.tick(now)
 
-    def _respond(self, sender: Sender, hello: Hello, address: Address, now: Now) -> None:
+    def _reply_or_greet(self, sender: Sender, hello: Hello, address: Address, now: Now) -> None:
         if isinstance(sender.link, Route):
-            self._answer(sender, sender.link, hello, now)
+            self._send_reply(sender, sender.link, hello, now)
             is_unsure = (
                 not self.name_conflicts.is_welcomed
                 or sender.name in self._shared.own_name.refused_ms
@@ -286,7 +286,7 @@ class Peering:
             self._shared.outbox.outgoing.append(Disconnect(member.address, member.pub_port))
         self.other_car_parks.refuse(sender, address, now)
         if isinstance(sender.link, Route):
-            self._answer(sender, sender.link, hello, now)  # The sender then warns too.
+            self._send_reply(sender, sender.link, hello, now)  # The sender then warns too.
 
     def _note_shared_id(
         self, sender: Sender, hello: Hello, address: Address, holder: Member | None
@@ -327,7 +327,7 @@ class Peering:
             return isinstance(sender.link, Route) or self.name_conflicts.is_held(holder, now)
         return holder.state is LEFT and _is_same_process(holder, sender, hello)
 
-    def _answer(self, sender: Sender, route: Route, hello: Hello, now: Now) -> None:
+    def _send_reply(self, sender: Sender, route: Route, hello: Hello, now: Now) -> None:
         to = _address_of(route, hello)
         answer = self._hello(now, answer=True, to=to, name=sender.name)
         answer = answer._replace(is_id_shared=sender.replica in self._shared_ids)
@@ -345,14 +345,14 @@ class Peering:
                 self.table.mark(address, STATE_SELF, "this node")
                 self._book.remove(address)
         if needs_answer and isinstance(sender.link, Route):
-            self._answer(sender, sender.link, hello, now)
+            self._send_reply(sender, sender.link, hello, now)
 
     def _on_duplicate_replica(self, sender: Sender, hello: Hello, now: Now) -> None:
         shared = self._shared
         own = (shared.incarnation, shared.settings.name)
         is_newer = own > (sender.incarnation, sender.name)
         if isinstance(sender.link, Route):
-            self._answer(sender, sender.link, hello, now)
+            self._send_reply(sender, sender.link, hello, now)
             if is_newer:  # A reply will prove that the other node is still running.
                 self.send_hello(_address_of(sender.link, hello), now)
         elif sender.link is not None and is_newer:
