@@ -163,6 +163,12 @@ class Call:
 
     # --- cameras and barriers ------------------------------------------------------------
 
+    def fix_arrival(self, now_ms: int) -> int:
+        """Return the time of arrival. If that was unknown, it is ``now_ms`` from now on."""
+        if self.arrived_ms is None:
+            self.arrived_ms = now_ms
+        return self.arrived_ms
+
     def on_screened(self, screened: Screened) -> None:
         """Keep the comparison of the reading with the recent cars, for the way back."""
         self.screened = screened

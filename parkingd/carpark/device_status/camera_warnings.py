@@ -19,7 +19,7 @@ from parkingd.carpark.device_status.quality import UNMATCHED, UNREADABLE
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, Cause
 from parkingd.protocol.api.node_warnings import NOBODY, NodeWarning, WarningKind
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.values.limits import DEVICE_CLOCK_TOLERANCE_S
 from parkingd.protocol.wire.reports import CameraState, Quality
 
@@ -37,9 +37,10 @@ class CameraWarnings:
     node may be out of date."""
 
     def __init__(
-        self, shared: NodeContext, exchange: ReportExchange, machines: Machines, faults: OpenFaults
+        self, clock: ClusterClock, exchange: ReportExchange, machines: Machines, faults: OpenFaults
     ) -> None:
-        self._shared, self._exchange = shared, exchange
+        self._clock = clock
+        self._exchange = exchange
         self._machines, self._faults = machines, faults
 
     def all(self, reports: list[NodeReport[CameraState]], now: Now) -> Iterator[NodeWarning]:
@@ -116,7 +117,7 @@ class CameraWarnings:
         interval_ms = self.interval_ms(reports)
         quiet_ms = now.mono_ms - max(it.heard_mono_ms for it in reports)
         if interval_ms and quiet_ms > _silence_ms(interval_ms) and self._would_hear(reports, now):
-            seen_ms = self._shared.clock.cluster_time_ms(now) - _silence_ms(interval_ms) // 2
+            seen_ms = self._clock.cluster_time_ms(now) - _silence_ms(interval_ms) // 2
             self._faults.open(subject, "silent", seen_ms)
         else:
             self._faults.close_if_older(subject, _accepted_ms(reports), now)

@@ -18,10 +18,12 @@ from parkingd.carpark.device_status.open_faults import OpenFaults
 from parkingd.core.lot.devices import MQTT, STILL_SEALED
 from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import BARRIER_FAULTS, BarrierFault, certificate_in
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.values.limits import DEVICE_REPORTS_MAX, NAME_LENGTH_MAX
 from parkingd.protocol.wire.layout import shortened
 from parkingd.protocol.wire.reports import Certificate, EndpointState
@@ -44,9 +46,18 @@ UNKNOWN: Final = "unknown"
 class Endpoints:
     """The reports of all nodes about endpoints."""
 
-    def __init__(self, shared: NodeContext, exchange: ReportExchange, faults: OpenFaults) -> None:
+    def __init__(
+        self,
+        state: LotState,
+        settings: NodeSettings,
+        clock: ClusterClock,
+        exchange: ReportExchange,
+        faults: OpenFaults,
+    ) -> None:
         self._faults = faults
-        self._shared = shared
+        self._state = state
+        self._settings = settings
+        self._clock = clock
         self._exchange = exchange
         self._slots: dict[str, int] = {}
 
@@ -72,7 +83,7 @@ class Endpoints:
         state = EndpointState(
             name=name[:NAME_LENGTH_MAX],
             is_attached=is_attached,
-            checked_ms=self._shared.clock.cluster_time_ms(now),
+            checked_ms=self._clock.cluster_time_ms(now),
             pulsed_ms=pulsed_ms,
             fault="" if fault is None else fault.code,
             detail=shortened(detail),
@@ -88,7 +99,7 @@ class Endpoints:
         A rejected pulse is a fault until a later pulse succeeds. The fault is backdated a little,
         so that it also ends if another node has just opened the barrier for the same car.
         """
-        time_ms = self._shared.clock.cluster_time_ms(now)
+        time_ms = self._clock.cluster_time_ms(now)
         slot = self._slots.get(barrier_name(gate))
         if fault is BarrierFault.REJECTED:
             self._faults.open(self._pulse_subject(gate), fault.code, time_ms - GRACE_MS)
@@ -97,11 +108,11 @@ class Endpoints:
             self._exchange.put(slot, state._replace(pulsed_ms=time_ms), now)
 
     def _pulse_subject(self, gate: int) -> str:
-        return gate_subject("pulse", gate, self._shared.replica.state.metadata)
+        return gate_subject("pulse", gate, self._state.metadata)
 
     def note_stays_on(self, gate: int, for_ms: int, now: Now) -> None:
         """Record that the relay of this gate has been on for this long without a pulse."""
-        since_ms = self._shared.clock.cluster_time_ms(now) - for_ms
+        since_ms = self._clock.cluster_time_ms(now) - for_ms
         self._faults.open(self._output_subject(gate), ON, since_ms)
 
     def note_off(self, gate: int) -> None:
@@ -112,12 +123,12 @@ class Endpoints:
         return gate is not None and bool(self._faults.get(self._output_subject(gate)))
 
     def _output_subject(self, gate: int) -> str:
-        return gate_subject("output", gate, self._shared.replica.state.metadata)
+        return gate_subject("output", gate, self._state.metadata)
 
     def keep_only(self, attached: Collection[str], now: Now) -> None:
         """Withdraw the reports about endpoints that are neither in the settings nor attached."""
         if self._slots:
-            names = {it.name for it in self._shared.replica.state.metadata.devices.endpoints()}
+            names = {it.name for it in self._state.metadata.devices.endpoints()}
             for name in [it for it in self._slots if it not in names and it not in attached]:
                 withdrawal = EndpointState("", is_configured=False)
                 self._exchange.put(self._slots.pop(name), withdrawal, now)
@@ -157,15 +168,15 @@ class Endpoints:
     def works_elsewhere(self, name: str) -> bool:
         """Whether the last contact of another running node with this endpoint has succeeded."""
         reports = self._exchange.reports(EndpointState, only_running=True)
-        others = (it.state for it in reports if it.node != self._shared.settings.name)
+        others = (it.state for it in reports if it.node != self._settings.name)
         return any(it.name == name and not it.fault for it in others)
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:
         """One warning for each endpoint that a node cannot use, and each relay that stays on."""
         yield from (warning for _, warning, _ in self._failures(now))
-        for gate in filter(self._stays_on, self._shared.replica.state.metadata.devices.gates):
+        for gate in filter(self._stays_on, self._state.metadata.devices.gates):
             since_ms = self._faults.seen_ms(self._output_subject(gate))
-            age_ms = max(0, self._shared.clock.cluster_time_ms(now) - since_ms)
+            age_ms = max(0, self._clock.cluster_time_ms(now) - since_ms)
             warning = WarningKind.RELAY_STAYS_ON.of(gate=gate)
             yield warning._replace(age_ms=age_ms)
 

@@ -8,14 +8,14 @@ Times are cluster time.
 
 from parkingd.carpark.device_status.alarm_registers import AlarmRegisters, tag
 from parkingd.core.time.ids import Now
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.clock.cluster_clock import ClusterClock
 
 
 class OpenFaults:
     """The open faults of the whole car park, one register for each subject."""
 
-    def __init__(self, shared: NodeContext, registers: AlarmRegisters) -> None:
-        self._shared = shared
+    def __init__(self, clock: ClusterClock, registers: AlarmRegisters) -> None:
+        self._clock = clock
         self.registers = registers
 
     def open(self, subject: str, fault: str, seen_ms: int = 0) -> None:
@@ -44,7 +44,7 @@ class OpenFaults:
         clock, and counts as older."""
         fault, seen_ms = self._read(subject)
         if fault and worked_ms:
-            is_misdated = seen_ms > self._shared.clock.cluster_time_ms(now) + 60_000
+            is_misdated = seen_ms > self._clock.cluster_time_ms(now) + 60_000
             if worked_ms >= seen_ms or is_misdated:
                 self.close(subject)
 

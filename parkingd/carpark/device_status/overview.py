@@ -25,10 +25,11 @@ from parkingd.carpark.device_status.exchange import NodeReport, ReportExchange
 from parkingd.carpark.device_status.quality import ReadingQuality
 from parkingd.core.lot.device_tables import gate_of_camera, place_of_camera
 from parkingd.core.lot.devices import Devices
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.ids import Now
 from parkingd.protocol.api.device_refusals import CAUSES, IGNORED
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.wire.reports import CameraState
 
 type _State = tuple[str | None, str, str, int | None]
@@ -48,7 +49,8 @@ class DeviceOverview:
 
     def __init__(
         self,
-        shared: NodeContext,
+        state: LotState,
+        settings: NodeSettings,
         exchange: ReportExchange,
         endpoints: Endpoints,
         cameras: CameraWarnings,
@@ -57,15 +59,16 @@ class DeviceOverview:
         self._quality = quality
         self._cameras = cameras
         self._endpoints = endpoints
-        self._shared = shared
+        self._state = state
+        self._settings = settings
         self.exchange = exchange
 
     def has_cameras(self) -> bool:
         """Whether the lot has a camera, replicated or in the file of a node."""
         cameras = [report.state for report in self.exchange.reports(CameraState)]
-        devices = self._shared.replica.state.metadata.devices
+        devices = self._state.metadata.devices
         has_local = any(it.is_configured and it.name not in devices.cameras for it in cameras)
-        return self._shared.settings.has_cameras or devices.has_cameras or has_local
+        return self._settings.has_cameras or devices.has_cameras or has_local
 
     def cameras(self, name: str | None, now: Now) -> CameraList:
         """One row for each camera: first the configured cameras by name, then the senders that are
@@ -77,7 +80,7 @@ class DeviceOverview:
         """List each configured device once for each node that reports on it."""
         reports = (report for reports in self._by_camera() for report in reports)
         cameras = (self._row([it], now) for it in reports if it.state.is_configured)
-        tables = self._shared.replica.state.metadata.devices
+        tables = self._state.metadata.devices
         return _device_list(tables, cameras, self._endpoints.rows())
 
     def warnings(self, now: Now) -> Iterator[NodeWarning]:

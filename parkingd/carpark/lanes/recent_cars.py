@@ -27,6 +27,11 @@ class BarrierVisit:
     confirmed_ms: int | None = None
     """When the relay last confirmed a pulse for this car, by the monotonic clock."""
 
+    def on_pulse_confirmed(self, at_ms: int) -> None:
+        """Record that the relay has confirmed a pulse for this car."""
+        if self.confirmed_ms is None or at_ms > self.confirmed_ms:
+            self.confirmed_ms = at_ms
+
 
 class RecentCars:
     """The last cars of one barrier."""

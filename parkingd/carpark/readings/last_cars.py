@@ -10,7 +10,8 @@ from typing import Final
 from parkingd.core.events.kinds import FLAG_IMPORTED, FLAG_MERGED, Correction, Enter, Exit
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Now
-from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.clock.cluster_clock import ClusterClock
 from parkingd.protocol.wire.plain_entries import Events, PlainEntries
 
 _NOT_READ: Final = FLAG_IMPORTED | FLAG_MERGED
@@ -25,9 +26,9 @@ class LastCars:
     milliseconds. Readings whose times differ by less than the tolerated spread of the clocks count
     in the order of their arrival."""
 
-    def __init__(self, shared: NodeContext) -> None:
-        self._shared = shared
-        self._spread_ms = shared.settings.clock_spread_ms_max
+    def __init__(self, settings: NodeSettings, clock: ClusterClock) -> None:
+        self._clock = clock
+        self._spread_ms = settings.clock_spread_ms_max
         self._latest: dict[_Lane, tuple[str, int]] = {}
         """The plate and the time of the latest car."""
         self._earlier: dict[_Lane, str] = {}
@@ -58,7 +59,7 @@ class LastCars:
     def note_remote(self, events: Events, now: Now) -> None:
         """Note the cars that another node has recorded: their next reading may come here."""
         now_ms = now.mono_ms
-        offset_ms = self._shared.clock.cluster_time_ms(now) - now_ms
+        offset_ms = self._clock.cluster_time_ms(now) - now_ms
         if isinstance(events, PlainEntries):
             for stay in events.stays:
                 if not stay.extra.flags & _NOT_READ:

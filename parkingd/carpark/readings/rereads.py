@@ -105,7 +105,7 @@ class Rereads:
             lambda: deque(maxlen=RECENT_ENTRIES)
         )
         """Gate -> the plates of its latest entries, each with its folded form, oldest first."""
-        self.last_cars = LastCars(shared)
+        self.last_cars = LastCars(shared.settings, shared.clock)
 
     def note(self, plate: str, gate: int, read_ms: int, *, came: bool) -> None:
         """Note that the car was read at this monotonic time, unless it has been read since."""

@@ -21,9 +21,13 @@ class Equipment:
     def __init__(self, cluster: Cluster) -> None:
         shared, readiness = cluster.shared, cluster.readiness
         self.exchange = exchange = ReportExchange(shared)
-        self.faults = OpenFaults(shared, AlarmRegisters(shared, readiness.may_mint_unprompted))
+        self.faults = OpenFaults(
+            shared.clock, AlarmRegisters(shared, readiness.may_mint_unprompted)
+        )
         self.machines = Machines(shared, exchange, self.faults)
-        self.endpoints = Endpoints(shared, exchange, self.faults)
+        self.endpoints = Endpoints(
+            shared.replica.state, shared.settings, shared.clock, exchange, self.faults
+        )
         self.contacts = DeviceContacts(shared, exchange)
         self.openings = Openings(shared, self.faults)
         quality = self.contacts.quality
@@ -32,5 +36,7 @@ class Equipment:
         self.lanes = Lanes(
             shared, self.endpoints, quality, self.openings, readiness.is_ready, turns, copies
         )
-        cameras = CameraWarnings(shared, exchange, self.machines, self.faults)
-        self.overview = DeviceOverview(shared, exchange, self.endpoints, cameras, quality)
+        cameras = CameraWarnings(shared.clock, exchange, self.machines, self.faults)
+        self.overview = DeviceOverview(
+            shared.replica.state, shared.settings, exchange, self.endpoints, cameras, quality
+        )

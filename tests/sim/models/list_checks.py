@@ -177,7 +177,8 @@ class Checks:
         for state in (outlook["state"], found and found["state"]):
             assert (state if state in ("valid", "blocked") else None) == lot.standing(plate)
         arrival = Arrival(plate, "", "", box.now.wall_ms, box.now.wall_ms)
-        told, _ = WatchedArrivals(box.node._shared, None)._listing(RECIPIENT, arrival) or ("", "")
+        arrivals = WatchedArrivals(box.node.state, box.node._shared.clock, None)
+        told, _ = arrivals._listing(RECIPIENT, arrival) or ("", "")
         assert (told == "blocked") == lot.is_blocked(plate)
         assert told or all(it.group != "hotel" for it in lot.entries(plate) if it.runs(lot.day))
         ends = {k: max((it.end for it in tickets(own)), default=0) for k, own in lot.listed.items()}

@@ -16,9 +16,9 @@ from parkingd.core.cars.unmatched import UNREAD_COST, may_have_been, unmatched_e
 from parkingd.core.events.records import RequestEffect, dot_of, effect_dot
 from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.plates.similarity import index_of, search
+from parkingd.core.state.lot_state import LotState
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import Dot
-from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.limits import REQUEST_MEMORY_MS
 
 CONFLICTS_PAGE: Final = 500
@@ -41,13 +41,13 @@ ALIKE_MAX: Final = 5
 class Repairs:
     """The conflicts and unmatched exits that one node knows of."""
 
-    def __init__(self, shared: NodeContext, status_queries: StatusQueries) -> None:
-        self._shared = shared
+    def __init__(self, state: LotState, status_queries: StatusQueries) -> None:
+        self._state = state
         self._status_queries = status_queries
 
     def conflict_pages(self) -> Iterator[ConflictList]:
         """Every stay of every plate that is inside more than once, by plate and time."""
-        plates = sorted(self._shared.replica.state.stays.conflicts)
+        plates = sorted(self._state.stays.conflicts)
         for start in range(0, max(1, len(plates)), CONFLICTS_PAGE):
             rows = self._status_queries.rows(plates[start : start + CONFLICTS_PAGE])
             yield ConflictList(tuple(sorted(filter(_is_in_conflict, rows))))
@@ -55,7 +55,7 @@ class Repairs:
     def unmatched_pages(self, dot: Dot | None) -> Iterator[UnmatchedList]:
         """The unmatched exits that are not settled, the latest first. With ``dot``: only the exit
         of this dot."""
-        state = self._shared.replica.state
+        state = self._state
         after = from_ms(max(0, physical_ms(state.clock.last) - REQUEST_MEMORY_MS))
         exits = unmatched_exits(state.stays, after)
         if dot is not None:
@@ -86,7 +86,7 @@ class Repairs:
         self, effect: RequestEffect, similar_plates: Mapping[str, Sequence[tuple[int, str]]]
     ) -> UnmatchedRow:
         """One exit, with the most similar plates that entered before it and are still inside."""
-        state = self._shared.replica.state
+        state = self._state
         suggested: dict[str, None] = {}
         dots: set[Dot] = set()
         for _, candidate in similar_plates[effect.plate]:

@@ -60,10 +60,12 @@ class FailureDetector:
 
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared
-        self._unknown_nodes = UnknownNodes(shared)
+        self._unknown_nodes = UnknownNodes(shared.settings, shared.members)
         self.thinning = HeartbeatThinning(shared)
-        self.sightings = Sightings(shared)
-        self.indirect_nodes = IndirectNodes(shared, self.sightings, self._is_indirect_node_dead)
+        self.sightings = Sightings(shared.members)
+        self.indirect_nodes = IndirectNodes(
+            shared.settings, shared.members, self.sightings, self._is_indirect_node_dead
+        )
         self.calls = 0
         """The greatest roll call number that this node has issued or received."""
         self._roll_call_ms = 0

@@ -12,9 +12,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from parkingd.core.time.ids import Now
+from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.cluster.membership.sightings import Sightings
-from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import ALIVE
+from parkingd.protocol.members import ALIVE, Members
 
 
 @dataclass(slots=True)
@@ -34,10 +34,15 @@ class IndirectNodes:
     """The indirect nodes, by name. The live ones are also in `Members.heard_by_others`."""
 
     def __init__(
-        self, shared: NodeContext, sightings: Sightings, is_dead: Callable[[str, int, Now], bool]
+        self,
+        settings: NodeSettings,
+        members: Members,
+        sightings: Sightings,
+        is_dead: Callable[[str, int, Now], bool],
     ) -> None:
         """``is_dead`` tells whether the witnesses confirm the death of a name and incarnation."""
-        self._shared = shared
+        self._settings = settings
+        self._members = members
         self._sightings = sightings
         self._is_dead = is_dead
         self._nodes: dict[str, IndirectNode] = {}
@@ -50,7 +55,7 @@ class IndirectNodes:
         """Whether other nodes hear this incarnation, while this node does not."""
         node = self._nodes.get(name)
         if node is None:
-            return name in self._shared.members.undiallable
+            return name in self._members.undiallable
         return node.is_alive and node.incarnation == incarnation
 
     def update(self, now: Now) -> None:
@@ -64,21 +69,21 @@ class IndirectNodes:
             elif self._is_missed_here(name, at_ms):
                 self._nodes[name] = IndirectNode(incarnation, now.mono_ms, at_ms)
         for name, node in list(self._nodes.items()):
-            member = self._shared.members.get(name)
+            member = self._members.get(name)
             if member is not None and member.last_heard_ms >= node.sighted_ms:
                 del self._nodes[name]
             elif node.is_alive and self._is_dead(name, node.incarnation, now):
                 node.is_alive = False
         alive = {name for name, node in self._nodes.items() if node.is_alive}
-        members = self._shared.members
+        members = self._members
         if alive or members.undiallable or members.heard_by_others:
             members.on_sighted(alive)
 
     def _is_missed_here(self, name: str, at_ms: int) -> bool:
         """Whether a heartbeat that another node received at ``at_ms`` shows a broken link. The last
         heartbeats of a killed member do not, although they may have reached only some nodes."""
-        settings = self._shared.settings
-        member = self._shared.members.get(name)
+        settings = self._settings
+        member = self._members.get(name)
         if member is None:
             return name != settings.name
         return member.state is not ALIVE and at_ms - member.last_heard_ms >= settings.dead_after_ms

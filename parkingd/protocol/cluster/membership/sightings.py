@@ -14,8 +14,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import Member
+from parkingd.protocol.members import Member, Members
 from parkingd.protocol.values.limits import SIGHTINGS_MAX
 from parkingd.protocol.wire.messages import Sighting
 
@@ -35,8 +34,8 @@ class _ReportedBeat(NamedTuple):
 class Sightings:
     """The heartbeats that this node knows of only through other members."""
 
-    def __init__(self, shared: NodeContext) -> None:
-        self._shared = shared
+    def __init__(self, members: Members) -> None:
+        self._members = members
         self._latest: dict[tuple[str, int], _ReportedBeat] = {}
         """(name, incarnation) -> the heartbeat's number, and when a node received it."""
 
@@ -64,7 +63,7 @@ class Sightings:
     def to_report(self, now: Now) -> tuple[Sighting, ...]:
         """The sightings for this node's heartbeat: those of the nodes that a member suspects, or
         has not reached."""
-        alive = self._shared.members.alive()
+        alive = self._members.alive()
         names = {name for member in alive for name, _ in member.suspicions}
         names.update(name for member in alive for name in member.unreached)
         if not names:
@@ -80,5 +79,5 @@ class Sightings:
         return tuple(sightings[:SIGHTINGS_MAX])
 
     def _member(self, name: str, incarnation: int) -> Member | None:
-        member = self._shared.members.get(name)
+        member = self._members.get(name)
         return member if member is not None and member.incarnation == incarnation else None

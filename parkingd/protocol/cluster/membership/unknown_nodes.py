@@ -16,8 +16,8 @@ from operator import itemgetter
 from typing import Final
 
 from parkingd.core.time.ids import Now
-from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.members import LEFT, Member
+from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.members import LEFT, Member, Members
 from parkingd.protocol.values.limits import SUSPICIONS_MAX
 from parkingd.protocol.wire.messages import Sender, Suspicion
 
@@ -62,8 +62,9 @@ class UnknownNode:
 class UnknownNodes:
     """The unknown nodes and ended incarnations that one node tracks."""
 
-    def __init__(self, shared: NodeContext) -> None:
-        self._shared = shared
+    def __init__(self, settings: NodeSettings, members: Members) -> None:
+        self._settings = settings
+        self._members = members
         self._nodes: dict[tuple[str, int], UnknownNode] = {}
         """The unknown nodes, by name and incarnation."""
         self._ended: dict[tuple[str, int], tuple[int, int]] = {}
@@ -141,7 +142,7 @@ class UnknownNodes:
         The suspicions of other members count too: a member begins to suspect a node only after
         `suspect_after_ms` of silence.
         """
-        settings = self._shared.settings
+        settings = self._settings
         is_silent = now.mono_ms - node.since_ms >= settings.dead_after_ms
         if self._is_suspected(node, now):
             more_ms = settings.dead_after_ms - settings.suspect_after_ms
@@ -167,17 +168,17 @@ class UnknownNodes:
     def _still_suspected(self, now: Now) -> list[tuple[tuple[str, int], int]]:
         """The ended incarnations that a member still suspects. That member missed the end, and
         needs other nodes to confirm its suspicion."""
-        fresh_ms = self._shared.settings.suspicion_fresh_ms
+        fresh_ms = self._settings.suspicion_fresh_ms
         for key, (_, suspected_until_ms) in list(self._ended.items()):
             name, incarnation = key
-            member = self._shared.members.get(name)
+            member = self._members.get(name)
             has_ended = member is not None and _has_ended(member, incarnation)
             if now.mono_ms - suspected_until_ms > fresh_ms or not has_ended:
                 del self._ended[key]
         return [(key, refutation) for key, (refutation, _) in sorted(self._ended.items())]
 
     def _is_suspected(self, node: UnknownNode, now: Now) -> bool:
-        fresh_ms = self._shared.settings.suspicion_fresh_ms
+        fresh_ms = self._settings.suspicion_fresh_ms
         return (
             node.suspected_until_ms is not None
             and now.mono_ms - node.suspected_until_ms <= fresh_ms
@@ -193,7 +194,7 @@ class UnknownNodes:
         if self._is_suspected(node, now):
             return is_watched or _is_echo_period(now.mono_ms - node.accused_ms)
         known_ms = now.mono_ms - node.since_ms
-        return is_watched and known_ms >= self._shared.settings.suspect_after_ms
+        return is_watched and known_ms >= self._settings.suspect_after_ms
 
     def forget(self, now: Now) -> None:
         """Drop the unknown nodes that were not named for `EXPIRY_MS`."""
