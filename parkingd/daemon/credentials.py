@@ -12,7 +12,7 @@ from parkingd.errors import ConfigError
 from parkingd.peers.etcd.access import EtcdAccess
 from parkingd.peers.etcd.credentials import EtcdCredentials
 from parkingd.peers.secrets.certificates import ServerCertificate
-from parkingd.peers.secrets.credential_files import Certificate, CredentialFiles
+from parkingd.peers.secrets.credential_files import CertificateFile, CredentialFiles
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.web.api.tokens import Tokens
 
@@ -63,7 +63,7 @@ def api_tls(config: Config, files: CredentialFiles) -> SSLContext | None:
         return None
     paths = config.api_cert, config.api_cert_key
     server = ServerCertificate(*paths)
-    files.add(paths, server.reload, Certificate("api_cert", config.api_cert))
+    files.add(paths, server.reload, CertificateFile("api_cert", config.api_cert))
     return server.context
 
 
@@ -82,9 +82,9 @@ def etcd_credentials(config: Config, files: CredentialFiles) -> EtcdCredentials 
     credentials = EtcdCredentials(access)
     certificates = []
     if access.ca is not None:
-        certificates.append(Certificate("etcd_ca", access.ca, is_bundle=True))
+        certificates.append(CertificateFile("etcd_ca", access.ca, is_bundle=True))
     if access.cert is not None:
-        certificates.append(Certificate("etcd_cert", access.cert))
+        certificates.append(CertificateFile("etcd_cert", access.cert))
     files.add([access.ca, access.cert, access.cert_key], credentials.reload_tls, *certificates)
     files.add([access.password_file], credentials.reload_password)
     return credentials

@@ -13,7 +13,7 @@ from parkingd.client.control.client import CODE_USAGE
 from parkingd.client.control.retries import SAID
 from parkingd.client.errors import Error
 from parkingd.client.records import as_document
-from parkingd.formats.lists.questions import Questions
+from parkingd.formats.lists.questions import FileQuestions
 from parkingd.formats.lists.records import BadRow, SkippedRow, shortened
 
 FAILURES_SHOWN_MAX: Final = 100
@@ -124,7 +124,7 @@ def summarise(
     stopped_by: Error | None,
     phrases: Phrases,
     *,
-    questions: Questions,
+    questions: FileQuestions,
     is_empty: bool = False,
 ) -> int:
     """Print the summary and return the exit status. ``stopped_by``: the error that stopped it.

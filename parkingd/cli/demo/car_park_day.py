@@ -33,7 +33,7 @@ DISTRICTS: Final = ("TR", "OL", "UL", "KA", "HB", "WIL", "BIT", "GP", "B", "M")
 """The districts of the three car parks, and some that are further away."""
 
 
-class Reading(NamedTuple):
+class OccupancyReading(NamedTuple):
     """One occupancy figure that the operator of the car park reported."""
 
     at: datetime
@@ -56,22 +56,24 @@ class Movement(NamedTuple):
 class DayStep(NamedTuple):
     """The movements that led to a reading: all entries or all exits, of different cars."""
 
-    reading: Reading
+    reading: OccupancyReading
     movements: tuple[Movement, ...]
 
 
-def read_day(path: Path, spaces: int) -> list[Reading]:
+def read_day(path: Path, spaces: int) -> list[OccupancyReading]:
     """The readings of a file, in order of time. Raises ValueError for an invalid row."""
     with path.open(newline="", encoding="utf-8") as file:
         return [
-            Reading(
+            OccupancyReading(
                 datetime.fromisoformat(row["timestamp"]), max(0, spaces - int(row["free_spaces"]))
             )
             for row in csv.DictReader(file)
         ]
 
 
-def steps_of(readings: Sequence[Reading], seed: int, gates: int = GATES) -> Iterator[DayStep]:
+def steps_of(
+    readings: Sequence[OccupancyReading], seed: int, gates: int = GATES
+) -> Iterator[DayStep]:
     """A step for each reading; the first one's movements are the cars that were inside already."""
     traffic = _Traffic(seed, gates)
     occupied = 0

@@ -24,7 +24,7 @@ REFUSAL_S: Final = 3.0
 """How long the dashboard shows why a key had no effect."""
 
 
-class Fault(Enum):
+class DemoFault(Enum):
     """A fault, with its key and the word for a node that has it."""
 
     KILL = "x", "killed"
@@ -36,7 +36,7 @@ class Fault(Enum):
 
 
 class _Active(NamedTuple):
-    fault: Fault
+    fault: DemoFault
     ends_s: float
 
 
@@ -47,7 +47,7 @@ class Faults:
         self._lanes = lanes
         self._duration_s = duration_s
         self._target = NAMES[-1]
-        self._requests: queue.SimpleQueue[tuple[Fault, str]] = queue.SimpleQueue()
+        self._requests: queue.SimpleQueue[tuple[DemoFault, str]] = queue.SimpleQueue()
         self._active: dict[str, _Active] = {}
         self._refusal, self._refusal_ends_s = "", 0.0
         self.is_used = False
@@ -56,13 +56,13 @@ class Faults:
     @property
     def keys(self) -> Mapping[str, Callable[[], None]]:
         """What each key does. Any thread may call these."""
-        faults = {fault.key: partial(self._request, fault) for fault in Fault}
+        faults = {fault.key: partial(self._request, fault) for fault in DemoFault}
         return {NEXT_KEY: self._choose_next, **faults}
 
     def _choose_next(self) -> None:
         self._target = NAMES[(NAMES.index(self._target) + 1) % len(NAMES)]
 
-    def _request(self, fault: Fault) -> None:
+    def _request(self, fault: DemoFault) -> None:
         self._requests.put((fault, self._target))
 
     def apply(self) -> None:
@@ -78,7 +78,7 @@ class Faults:
         for name in list(self._active):
             self._end(name)
 
-    def _toggle(self, fault: Fault, name: str) -> None:
+    def _toggle(self, fault: DemoFault, name: str) -> None:
         """End this fault if the node has it. Otherwise begin it, in place of any other fault."""
         self.is_used = True
         if name in self._active and self._end(name) is fault:
@@ -86,7 +86,7 @@ class Faults:
         alive = self._lanes.alive
         if name not in alive:
             self._refuse(f"{name} is down already")
-        elif alive == [name] and fault is not Fault.ISOLATE:
+        elif alive == [name] and fault is not DemoFault.ISOLATE:
             self._refuse("one node must run")
         else:
             self._begin(fault, name)
@@ -94,24 +94,24 @@ class Faults:
     def _refuse(self, reason: str) -> None:
         self._refusal, self._refusal_ends_s = reason, time.monotonic() + REFUSAL_S
 
-    def _begin(self, fault: Fault, name: str) -> None:
+    def _begin(self, fault: DemoFault, name: str) -> None:
         match fault:
-            case Fault.KILL:
+            case DemoFault.KILL:
                 self._lanes.kill(name)
-            case Fault.FREEZE:
+            case DemoFault.FREEZE:
                 self._lanes.freeze(name)
-            case Fault.ISOLATE:
+            case DemoFault.ISOLATE:
                 self._isolate(name, ceil(self._duration_s))
         self._active[name] = _Active(fault, time.monotonic() + self._duration_s)
 
-    def _end(self, name: str) -> Fault:
+    def _end(self, name: str) -> DemoFault:
         fault = self._active.pop(name).fault
         match fault:
-            case Fault.KILL:
+            case DemoFault.KILL:
                 self._lanes.start_unsynced(name)
-            case Fault.FREEZE:
+            case DemoFault.FREEZE:
                 self._lanes.thaw(name)
-            case Fault.ISOLATE:
+            case DemoFault.ISOLATE:
                 self._isolate(name, 0)
         return fault
 
@@ -123,7 +123,7 @@ class Faults:
         """The line that shows the keys, the node that they apply to, and the active faults.
         Thread-safe."""
         parts: list[Part] = [("Faults: ", "title")]
-        for fault in Fault:
+        for fault in DemoFault:
             parts += [(fault.key, "strong"), (f" {fault.name.lower()} ", "dim")]
         parts += [(f" {self._target} ", "badge"), (f" {NEXT_KEY}", "strong"), (" next  ", "dim")]
         now_s = time.monotonic()

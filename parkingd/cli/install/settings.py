@@ -22,7 +22,7 @@ from parkingd.cli.install.machine import (
     PathState,
     is_hidden,
 )
-from parkingd.cli.install.sources import Flags, InstallRequest, Source
+from parkingd.cli.install.sources import ConfigSource, Flags, InstallRequest
 from parkingd.config import Config, load_config
 from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
@@ -76,7 +76,9 @@ class ServiceSettings:
     ``restored``: the folder with the database that will replace the present one, if any.
     """
 
-    def __init__(self, source: Source, request: InstallRequest, restored: Path | None) -> None:
+    def __init__(
+        self, source: ConfigSource, request: InstallRequest, restored: Path | None
+    ) -> None:
         self.notes = list(source.notes)
         joining = request.flags.get("join")
         self.invitation = None if joining is None else read_invitation(str(joining))
@@ -163,7 +165,7 @@ class ServiceSettings:
         )
         return PathState(CONFIG, (_HEADER + "".join(lines)).encode(), PRIVATE)
 
-    def _load(self, source: Source) -> Config:
+    def _load(self, source: ConfigSource) -> Config:
         """Load the configuration. A setting that is not given comes from the invitation, and a new
         service also gets the default ports."""
         invited = {} if self.invitation is None else self.invitation.settings
@@ -300,7 +302,7 @@ class ServiceSettings:
         return folder
 
 
-def _loaded(source: Source) -> Config:
+def _loaded(source: ConfigSource) -> Config:
     with contextlib.chdir(source.folder):
         return load_config(source.flags, source.environ, config_file=source.config_file)
 

@@ -43,7 +43,7 @@ class InstallRequest(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Source:
+class ConfigSource:
     """The inputs of `load_config` for a node, as it was or would be started."""
 
     flags: Flags = field(repr=False)
@@ -64,13 +64,13 @@ class Source:
         from_file = file_layer(path, self.environ)[0] if path else {}
         return {**from_file, **environment_layer(self.environ)[0], **self.flags}
 
-    def amended(self, request: InstallRequest) -> Source:
+    def amended(self, request: InstallRequest) -> ConfigSource:
         """This source with the caller's flags and file."""
         file = request.config_file or self.config_file
         return replace(self, flags=self.flags | request.flags, config_file=file)
 
 
-def find_source(request: InstallRequest) -> Source:
+def find_source(request: InstallRequest) -> ConfigSource:
     """Find the node that the service continues. Raises a LocalError if that is ambiguous."""
     runtime_dirs = [Path(it) for it in request.runtime_dirs if Path(it) != SYSTEM_DIR]
     running = find_daemons(runtime_dirs, None)
@@ -78,7 +78,7 @@ def find_source(request: InstallRequest) -> Source:
     if is_service or "join" in request.flags:
         notes = tuple(f"the trial {it.name} is not taken over, and still runs" for it in running)
         return replace(service_source(), is_service=is_service, notes=notes)
-    blank = Source({}, request.environ, folder=Path.cwd())
+    blank = ConfigSource({}, request.environ, folder=Path.cwd())
     wanted = blank.amended(request).values()
     if running:
         nodes = {(it.cluster, it.name): it for it in running}
@@ -97,7 +97,7 @@ def find_source(request: InstallRequest) -> Source:
     return replace(blank, flags={"cluster": chosen[0], "name": chosen[1]}, notes=(note,))
 
 
-def service_source() -> Source:
+def service_source() -> ConfigSource:
     """The settings with which the unit starts the daemon."""
     environ = {
         "PARKINGD_DATA_DIR": str(DATA),
@@ -109,7 +109,7 @@ def service_source() -> Source:
         variable, _, value = map(str.strip, line.partition("="))
         if variable.startswith("PARKINGD_"):
             environ[variable] = " ".join(shlex.split(value)) if value[:1] in "\"'" else value
-    return Source({}, environ, str(CONFIG) if CONFIG.exists() else None, is_service=True)
+    return ConfigSource({}, environ, str(CONFIG) if CONFIG.exists() else None, is_service=True)
 
 
 def _choose(nodes: list[tuple[str, str]], wanted: Mapping[str, object]) -> tuple[str, str] | None:
@@ -130,7 +130,7 @@ def _records(environ: Mapping[str, str]) -> dict[tuple[str, str], Path]:
     return {(it.cluster, it.name): path for path, it in found.items() if it is not None}
 
 
-def _running_trial(daemon: RunningDaemon) -> Source:
+def _running_trial(daemon: RunningDaemon) -> ConfigSource:
     process = Path(f"/proc/{daemon.pid}")
     try:
         words = os.fsdecode((process / "cmdline").read_bytes()).split("\0")[:-1]
@@ -148,4 +148,4 @@ def _running_trial(daemon: RunningDaemon) -> Source:
     if "cookie" in flags:  # The daemon has masked it in its command line.
         with parkingd.connect(control=f"ipc://{daemon.socket}") as park:
             flags["cookie"] = read_invitation(park.invite().invitation).cookie
-    return Source(flags, environ, given.config, folder, daemon=daemon)
+    return ConfigSource(flags, environ, given.config, folder, daemon=daemon)

@@ -11,7 +11,7 @@ from typing import BinaryIO, NamedTuple
 from parkingd.storage.disk.data_dir import fsync_directory
 
 
-class Draft(NamedTuple):
+class UnfinishedFile(NamedTuple):
     """The unfinished file."""
 
     file: BinaryIO
@@ -32,7 +32,7 @@ class Draft(NamedTuple):
 
 
 @contextmanager
-def new_file(target: Path, *, may_replace: bool = False) -> Iterator[Draft]:
+def new_file(target: Path, *, may_replace: bool = False) -> Iterator[UnfinishedFile]:
     """Yield a draft of mode 0600, which is deleted unless the block publishes it. Raises OSError,
     which is FileExistsError if the name is taken."""
     if not may_replace:
@@ -43,7 +43,7 @@ def new_file(target: Path, *, may_replace: bool = False) -> Iterator[Draft]:
         raise OSError(error.errno, error.strerror, str(target)) from error
     try:
         with open(descriptor, "wb") as file:
-            yield Draft(file, Path(name), target, may_replace)
+            yield UnfinishedFile(file, Path(name), target, may_replace)
     finally:
         Path(name).unlink(missing_ok=True)
 

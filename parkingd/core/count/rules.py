@@ -7,7 +7,7 @@ from parkingd.core.count.inherited_rules import (
     is_hand_count_unexpired,
     needs_migration,
 )
-from parkingd.core.count.visits import Reading
+from parkingd.core.count.visits import EvidenceSettings
 from parkingd.core.lot.devices import Devices
 from parkingd.core.lot.hand_count import HandCount
 from parkingd.core.lot.horizon import Horizon, departed_cars, horizon_of
@@ -39,9 +39,9 @@ class Rules(NamedTuple):
     """The cars of the count by hand that left before the horizon."""
 
     @property
-    def reading(self) -> Reading:
+    def reading(self) -> EvidenceSettings:
         """The parameters that decide which visits and exits the records of a plate show."""
-        return Reading(self.horizon.time, self.reread, has_kinds=self.learns)
+        return EvidenceSettings(self.horizon.time, self.reread, has_kinds=self.learns)
 
 
 def rules_of(metadata: LotMetadata, now: HybridTime) -> Rules:

@@ -17,12 +17,12 @@ from typing import IO, Final, NamedTuple
 from parkingd.formats.lists.car_rows import IN, OUT, AnyRow, RowReader, direction_of, names_exit
 from parkingd.formats.lists.choices import CARS, IGNORE, NO_CHOICES, Choices, column_flag
 from parkingd.formats.lists.column_names import HARMLESS, LOG
-from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.import_rows import EntryRow, LeftRow
 from parkingd.formats.lists.list_file import ListFile
 from parkingd.formats.lists.moments import DateOrders
 from parkingd.formats.lists.questions import (
+    FileQuestions,
     Question,
-    Questions,
     RefusedList,
     about_cars,
     about_column,
@@ -72,7 +72,7 @@ class DetectedFormat(NamedTuple):
     unused: tuple[str, ...]
     dates: str | None
     """The order of day and month, if any date is ambiguous."""
-    first: Row | LeftRow | None
+    first: EntryRow | LeftRow | None
 
 
 class CarList:
@@ -94,7 +94,7 @@ class CarList:
         self._file = ListFile(source, options.name, options.encoding, options.choices, LOG)
         self._warnings: dict[str, tuple[int, list[str]]] = {}
         """For each warning, the number of its rows and the first of them."""
-        self.questions = Questions()
+        self.questions = FileQuestions()
         self._dates = DateOrders(options.dates)
         count = self._survey()
         self._file.require_chosen_columns()
@@ -194,7 +194,7 @@ class CarList:
             {field: label for field, label in labels.items() if label},
             tuple({it.label: 0 for it in columns if it.field not in (*CARS.fields, IGNORE)}),
             self._dates.order if self._dates.is_ambiguous else None,
-            next((row for row in self.rows() if isinstance(row, Row | LeftRow)), None),
+            next((row for row in self.rows() if isinstance(row, EntryRow | LeftRow)), None),
         )
 
     def _gate(self, text: str) -> int | None:

@@ -12,7 +12,7 @@ from operator import itemgetter
 from typing import Any, Final
 
 from parkingd.formats.lists.choices import CARS, IGNORE, Choices
-from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.import_rows import EntryRow, LeftRow
 from parkingd.formats.lists.list_file import ListFile
 from parkingd.formats.lists.marks import about_mark, word_for
 from parkingd.formats.lists.moments import (
@@ -28,8 +28,8 @@ from parkingd.formats.lists.moments import (
 )
 from parkingd.formats.lists.plate_cells import BadPlate, are_usual, read_plate
 from parkingd.formats.lists.questions import (
+    FileQuestions,
     Question,
-    Questions,
     Unclear,
     about_dates,
     about_surplus,
@@ -57,7 +57,7 @@ _FIELDS: Final = tuple(it for it in CARS.fields if it != "direction")
 _STAYING: Final = WORDS["staying"] | WORDS["in_force"] | WORDS["allow"] | WORDS["in"]
 _REGION_LENGTH_MAX: Final = 7
 
-type AnyRow = Row | LeftRow | BadRow | SkippedRow
+type AnyRow = EntryRow | LeftRow | BadRow | SkippedRow
 type _Said = tuple[str | None, tuple[Question, ...]]
 """The direction of a row, and the questions about its words."""
 
@@ -112,7 +112,7 @@ class RowReader:
         self._came, self._left = TimeColumn(dates.order, came), TimeColumn(dates.order, left)
         self._future_ms = time.time() * 1_000 + FUTURE_MS
 
-    def rows(self, block: Block, questions: Questions) -> Sequence[AnyRow]:
+    def rows(self, block: Block, questions: FileQuestions) -> Sequence[AnyRow]:
         """The rows of this block. Their questions are added to ``questions``."""
         blank = [""] * len(block.numbers)
         columns = [*block.columns, blank]  # The last one serves each field that has no column.
@@ -141,7 +141,7 @@ class RowReader:
 
     def _entries(
         self, numbers: Sequence[int], fields: Sequence[Sequence[str]], said: set[_Said]
-    ) -> list[Row] | None:
+    ) -> list[EntryRow] | None:
         """What `_read` gives for a whole block, if each row is an entry without a warning."""
         plates, regions, ats, dates, clocks, *exits = fields
         is_entry = said <= ({(IN, ())} if self._is_log else {(IN, ()), (None, ())})
@@ -159,7 +159,7 @@ class RowReader:
                 or max(times) > self._future_ms
             ):
                 return None
-        return list(map(Row, numbers, plates, gates, times)) if all(gates) else None
+        return list(map(EntryRow, numbers, plates, gates, times)) if all(gates) else None
 
     def _read(
         self,
@@ -167,7 +167,7 @@ class RowReader:
         cells: Sequence[str],
         direction: str | None,
         questions: Sequence[Question],
-    ) -> Row | LeftRow | SkippedRow:
+    ) -> EntryRow | LeftRow | SkippedRow:
         """Raises ValueError. If an invalid row were sent, the daemon would refuse its batch."""
         cell, region, at, date, clock, exit_at, exit_date, exit_clock = cells
         left = _time_text(exit_date, exit_clock) if exit_date or exit_clock else ""
@@ -197,7 +197,7 @@ class RowReader:
             self._warn(number, NO_DIRECTION)
         if direction == OUT:
             return LeftRow(number, plate, gate, None, since_ms)
-        return Row(number, plate, gate, since_ms)
+        return EntryRow(number, plate, gate, since_ms)
 
     def _plate(self, cell: str, region: str) -> str:
         if not (cell.isascii() and region.isascii()):

@@ -23,7 +23,7 @@ from parkingd.formats.lists.list_file import ListFile
 from parkingd.formats.lists.marks import about_mark, word_for
 from parkingd.formats.lists.moments import DateOrders
 from parkingd.formats.lists.plate_cells import error_reason, is_error
-from parkingd.formats.lists.questions import Questions, Unclear, about_surplus
+from parkingd.formats.lists.questions import FileQuestions, Unclear, about_surplus
 from parkingd.formats.lists.records import BadRow, Line, SkippedRow
 from parkingd.formats.lists.table import Column, Table
 from parkingd.formats.lists.words import is_empty, limit_in, plain
@@ -62,7 +62,7 @@ class TableRows:
         """The words of ``--word`` that explain a mark, or would explain it if they were given."""
 
     def read(
-        self, lines: Sequence[Line], groups: Collection[str], questions: Questions
+        self, lines: Sequence[Line], groups: Collection[str], questions: FileQuestions
     ) -> Iterator[FileRow]:
         """The rows of these lines. For ``groups``, see `is_group`."""
         table = self._table
@@ -93,7 +93,7 @@ class TableRows:
             yield from self._rows_of(line, said, meanings, questions)
 
     def _rows_of(
-        self, line: Line, said: _Said, marks: dict[str, str | None], questions: Questions
+        self, line: Line, said: _Said, marks: dict[str, str | None], questions: FileQuestions
     ) -> Iterator[FileRow]:
         cars = [it for it in self.terms.cars if not is_empty(line.cells[it.place])]
         if IGNORE in (*marks.values(), *_meanings(said.values())):

@@ -15,7 +15,7 @@ from parkingd.formats.lists.header import (
     HeaderFinder,
 )
 from parkingd.formats.lists.json_objects import first_value, json_sheet
-from parkingd.formats.lists.questions import Questions, Unclear, about_encoding
+from parkingd.formats.lists.questions import FileQuestions, Unclear, about_encoding
 from parkingd.formats.lists.records import (
     BLOCK_ROWS,
     BadRow,
@@ -102,7 +102,7 @@ class ListFile:
         )
         return [Coded(text, "encoding_guessed", cell=cell)]
 
-    def ask_about_names(self, table: Table, questions: Questions) -> None:
+    def ask_about_names(self, table: Table, questions: FileQuestions) -> None:
         """Ask for the encoding if the file is refused, and an unknown name may be garbled."""
         names = "".join(it.name for it in table.having(None))
         if self.text and questions.refuse_file and not self._is_certain(names):

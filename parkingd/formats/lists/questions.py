@@ -93,7 +93,7 @@ class Unclear(ValueError):
         self.questions = questions
 
 
-class Questions:
+class FileQuestions:
     """The open questions about one file."""
 
     def __init__(self) -> None:
@@ -159,7 +159,7 @@ class Questions:
 class RefusedList(UsageError):
     """The refusal of a file that is not understood."""
 
-    def __init__(self, questions: Questions, tables: Sequence[Table]) -> None:
+    def __init__(self, questions: FileQuestions, tables: Sequence[Table]) -> None:
         reason = "the file is not understood, so nothing was changed"
         super().__init__(reason, "\n".join(questions.text()))
         self.questions, self.tables = questions, tables

@@ -35,7 +35,7 @@ class Proposals:
         return next(others, candidate)
 
 
-class Source(Protocol):
+class DiscoverySource(Protocol):
     """A source of candidate addresses."""
 
     async def start(self, found: Callable[[Finding], None]) -> None:
@@ -53,7 +53,7 @@ class Search:
         """``on_fact`` passes a fact to the node."""
         self._on_fact = on_fact
         self._proposals = Proposals()
-        self._sources: list[Source] = []
+        self._sources: list[DiscoverySource] = []
         self._joined: dict[Address, tuple[StaticSource, asyncio.Task[None]]] = {}
         """The addresses that were added at run time."""
         self._ready: DiscoveryReady | None = None
@@ -63,7 +63,7 @@ class Search:
         """Whether every source has finished its first round."""
         return self._ready is not None
 
-    async def start(self, sources: Iterable[Source], *, has_peers: bool) -> None:
+    async def start(self, sources: Iterable[DiscoverySource], *, has_peers: bool) -> None:
         """Start the sources, and wait until all have finished their first round. For
         ``has_peers`` see `DiscoveryReady`."""
         first = list(sources)

@@ -36,7 +36,7 @@ type Versions = list[tuple[int, ...] | None]
 _log = logging.getLogger("parkingd")
 
 
-class Certificate(NamedTuple):
+class CertificateFile(NamedTuple):
     """A certificate file, and the configuration key that names it."""
 
     key: str
@@ -50,7 +50,7 @@ class _Group:
 
     paths: list[Path]
     reload: Callable[[], None]
-    certificates: tuple[Certificate, ...]
+    certificates: tuple[CertificateFile, ...]
     versions: Versions = field(default_factory=list)
     """The versions of the files when they were read last."""
     error: str | None = None
@@ -64,14 +64,14 @@ class CredentialFiles:
 
     def __init__(self) -> None:
         self._groups: list[_Group] = []
-        self._expiries_s: dict[Certificate, int] = {}
+        self._expiries_s: dict[CertificateFile, int] = {}
         self._is_requested = asyncio.Event()
 
     def add(
         self,
         paths: Iterable[Path | None],
         reload: Callable[[], None],
-        *certificates: Certificate,
+        *certificates: CertificateFile,
     ) -> None:
         """Watch files that were just loaded. ``reload`` loads them again, or raises ConfigError."""
         group = _Group([path for path in paths if path is not None], reload, certificates)

@@ -88,7 +88,7 @@ class Compare(NamedTuple):
     """Lines from before this wall time have expired."""
 
 
-class Want(NamedTuple):
+class WantedQuarter(NamedTuple):
     """A request for one quarter-hour of the journal that differs between two nodes."""
 
     quarter: int
@@ -101,13 +101,13 @@ class Want(NamedTuple):
 class Wants(NamedTuple):
     """The quarter-hours of the journal that differ here, oldest first, in answer to `Compare`."""
 
-    wants: tuple[Want, ...]
+    wants: tuple[WantedQuarter, ...]
 
 
 class ReadPage(NamedTuple):
     """Asks for the lines and counts that another node wants."""
 
-    wants: tuple[Want, ...]
+    wants: tuple[WantedQuarter, ...]
     lines_max: int = PAGE_LINES_MAX
 
 

@@ -97,7 +97,7 @@ def _lines(count_max: int) -> FieldType:
 
 _POSITION: Final = optional(checked(_integers(_INTEGER, _INTEGER)))
 _WANT: Final = layout(
-    values.Want, 3,
+    values.WantedQuarter, 3,
     quarter=integer(*_QUARTER), groups=optional(array(_group, GROUPS_MAX)), after=_POSITION,
 )  # fmt: skip
 _ANCHOR: Final = _integers(_WALL_MS, _COUNT, (0, 1), *[_COUNT] * (EPOCHS_SUMMED + 1), required=3)

@@ -38,7 +38,7 @@ from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.files import SPARE_BYTES, evict_from_cache, remove_database
 from parkingd.storage.disk.paced_writer import PacedWriter
 from parkingd.storage.history import journal_table
-from parkingd.storage.history.counts_table import Quarters
+from parkingd.storage.history.counts_table import QuarterTable
 from parkingd.storage.history.shared_lines import FIRST_COPY
 from parkingd.storage.state.checksums import STORE_CHECKSUM
 from parkingd.storage.state.database import Contents, Database
@@ -186,6 +186,6 @@ class _Eraser:
                 if (without := erased.without(line)) is not line:
                     journal_table.insert_lines(connection, [without])
                     if has_digests:
-                        Quarters(connection).mark_dirty([line.at_ms // QUARTER_MS])
+                        QuarterTable(connection).mark_dirty([line.at_ms // QUARTER_MS])
                 yield
             yield

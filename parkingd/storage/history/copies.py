@@ -25,7 +25,7 @@ from parkingd.protocol.values.lines import LOCAL, WAS, Occurrence, without_detai
 from parkingd.protocol.values.past import QuarterCounts, Taken, TakePage
 from parkingd.storage.history import journal_table, shared_lines
 from parkingd.storage.history.counter import STEP_LINES, CountUpdater, Steps
-from parkingd.storage.history.counts_table import Quarters, counted_seq, first_kept
+from parkingd.storage.history.counts_table import QuarterTable, counted_seq, first_kept
 from parkingd.storage.history.shared_lines import (
     DENIAL_TYPES,
     DUPLICATE,
@@ -76,7 +76,7 @@ class JournalCopies:
     """The lines that one journal has copied from other nodes. Every method raises sqlite3.Error."""
 
     def __init__(
-        self, connection: sqlite3.Connection, quarters: Quarters, counter: CountUpdater
+        self, connection: sqlite3.Connection, quarters: QuarterTable, counter: CountUpdater
     ) -> None:
         self._connection = connection
         self._quarters = quarters

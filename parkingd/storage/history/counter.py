@@ -20,7 +20,7 @@ from typing import Final
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.history.past import verdicts
 from parkingd.protocol.history.past.counting import Tally
-from parkingd.protocol.history.past.merging import Erasures, merged_anchor
+from parkingd.protocol.history.past.merging import ErasureUnion, merged_anchor
 from parkingd.protocol.history.past.verdicts import (
     NO_BASIS,
     TWIN_MS,
@@ -32,7 +32,7 @@ from parkingd.protocol.values import anchors
 from parkingd.protocol.values.lines import MOVED
 from parkingd.protocol.values.past import Census, QuarterCounts
 from parkingd.storage.history import shared_lines
-from parkingd.storage.history.counts_table import Quarters, counted_seq, put_counted_seq
+from parkingd.storage.history.counts_table import QuarterTable, counted_seq, put_counted_seq
 from parkingd.storage.history.shared_lines import PERIOD_MS, position_of, select
 
 type Steps[_T] = Generator[None, None, _T]
@@ -52,7 +52,7 @@ UNJUDGED_SCHEMA: Final = "CREATE TABLE IF NOT EXISTS unjudged (seq INTEGER PRIMA
 class CountUpdater:
     """The derived data of one journal. Every method raises sqlite3.Error."""
 
-    def __init__(self, connection: sqlite3.Connection, quarters: Quarters) -> None:
+    def __init__(self, connection: sqlite3.Connection, quarters: QuarterTable) -> None:
         self._connection = connection
         self._quarters = quarters
         self.oldest_ms = 0
@@ -60,7 +60,7 @@ class CountUpdater:
         self.shared_since_ms = 0
         """The wall time before which nodes no longer copy journal lines, so that those may have
         gaps."""
-        self.erased = Erasures()
+        self.erased = ErasureUnion()
         self.census: Census | None = None
         """The time and the number of cars inside, as the last batch gave them."""
         self.new_copies: list[SharedLine] = []

@@ -111,7 +111,7 @@ class PeriodCounts(NamedTuple):
     """The counts of cars before this time have expired."""
 
 
-class Quarters:
+class QuarterTable:
     """The counts and digests of all quarter-hours in one database. Each change gets a number that
     is greater than all before."""
 

@@ -22,7 +22,7 @@ from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.journal import MORE
 from parkingd.protocol.values import past as values
 from parkingd.protocol.values.lines import MovedLines, Occurrence
-from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, Want
+from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, WantedQuarter
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import (
     group_copy,
@@ -37,7 +37,7 @@ from parkingd.storage.history.counts_table import (
     COUNTS_SCHEMA,
     PeriodCounts,
     Quarter,
-    Quarters,
+    QuarterTable,
     counted_seq,
     first_kept,
     put_counted_seq,
@@ -86,7 +86,7 @@ class History:
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self.connection = connection
-        self._quarters = Quarters(connection)
+        self._quarters = QuarterTable(connection)
         self._counter = CountUpdater(connection, self._quarters)
         self._copies = JournalCopies(connection, self._quarters, self._counter)
         self.erasures = UnfinishedErasures(connection, self._counter)
@@ -354,10 +354,10 @@ class History:
                     (unsigned(origin), is_denials, digest)
                     for origin, is_denials, digest in self._quarters.get(quarter).groups
                 ]
-                wants.append(Want(quarter, tuple(groups)))
+                wants.append(WantedQuarter(quarter, tuple(groups)))
                 yield from self._counter.yield_if_due(1)
             elif quarter >= first_kept(query.oldest_ms):
-                wants.append(Want(quarter, None))
+                wants.append(WantedQuarter(quarter, None))
         return values.Wants(tuple(wants))
 
     def _read_page(self, query: values.ReadPage) -> Steps[values.Page]:
@@ -378,7 +378,7 @@ class History:
         self.must_commit = True  # The member relies on these counts.
         return values.Page(tuple(parts))
 
-    def _read_part(self, want: Want, stored: Quarter, room: int) -> Steps[Part]:
+    def _read_part(self, want: WantedQuarter, stored: Quarter, room: int) -> Steps[Part]:
         begins_ms = want.quarter * QUARTER_MS
         known = {(signed(origin), *rest) for origin, *rest in want.groups or ()}
         differing = {it[:2] for it in stored.groups if want.groups is not None and it not in known}

@@ -21,19 +21,19 @@ from parkingd.protocol.wire.messages import host_and_port
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request
-from parkingd.web.http.rejections import Fault, Rejection
+from parkingd.web.http.rejections import Rejection, RejectionCause
 
 CHALLENGE_S: Final = 2.0
 """How long a camera has to repeat a request with its token, before the request counts as refused.
 Many cameras send their password only after a response with status 401."""
 
 _CAUSES: Final = {
-    Fault.PLAIN_HTTP: Cause.PLAIN_HTTP,
-    Fault.UNEXPECTED_TLS: Cause.UNEXPECTED_TLS,
-    Fault.HANDSHAKE: Cause.TLS_HANDSHAKE,
-    Fault.MALFORMED: Cause.BAD_REQUEST,
-    Fault.TOO_LARGE: Cause.TOO_LARGE,
-    Fault.OVERLOADED: Cause.NOT_RECORDED,
+    RejectionCause.PLAIN_HTTP: Cause.PLAIN_HTTP,
+    RejectionCause.UNEXPECTED_TLS: Cause.UNEXPECTED_TLS,
+    RejectionCause.HANDSHAKE: Cause.TLS_HANDSHAKE,
+    RejectionCause.MALFORMED: Cause.BAD_REQUEST,
+    RejectionCause.TOO_LARGE: Cause.TOO_LARGE,
+    RejectionCause.OVERLOADED: Cause.NOT_RECORDED,
 }
 
 
@@ -90,7 +90,7 @@ class CameraContacts:
         request, cause = rejection.request, _CAUSES[rejection.fault]
         if request is not None and camera_in(request.path) is not None:
             self.refuse(request, cause, rejection.reason)
-        elif request is None and self._names and rejection.fault is not Fault.MALFORMED:
+        elif request is None and self._names and rejection.fault is not RejectionCause.MALFORMED:
             self._observe(
                 DeviceContact(CAMERA, "", rejection.host, None, cause, rejection.reason, False)
             )

@@ -12,7 +12,7 @@ from parkingd.web.http.messages import BadRequest, Request
 _REQUEST_LINE: Final = re.compile(rb"([A-Z]{3,16}) (?:https?://[^/ ]*)?(/[!-~]*)")
 
 
-class Fault(Enum):
+class RejectionCause(Enum):
     """Why a connection or a request was rejected."""
 
     PLAIN_HTTP = auto()
@@ -27,7 +27,7 @@ class Rejection(NamedTuple):
     """One rejected connection or request."""
 
     host: str
-    fault: Fault
+    fault: RejectionCause
     request: Request | None = None
     """The head of the request, as far as it could be read."""
     reason: str = ""
@@ -38,21 +38,21 @@ def failed_handshake(host: str, opening: bytes, error: OSError) -> Rejection | N
     """The rejection for a failed TLS handshake. None if the client spoke neither HTTP nor TLS, as a
     probe of the port does. ``opening``: the first bytes of the connection."""
     if (request := _request_of(host, opening)) is not None:
-        return Rejection(host, Fault.PLAIN_HTTP, request)
+        return Rejection(host, RejectionCause.PLAIN_HTTP, request)
     if not opening.startswith(TLS_HANDSHAKE):
         return None
     code = error.reason if isinstance(error, ssl.SSLError) else None
     reason = code.lower().replace("_", " ") if code else "the client gave up the TLS handshake"
-    return Rejection(host, Fault.HANDSHAKE, reason=reason)
+    return Rejection(host, RejectionCause.HANDSHAKE, reason=reason)
 
 
 def bad_request(host: str, opening: bytes, request: Request | None, error: BadRequest) -> Rejection:
     """The rejection for a request that is malformed or too large. ``opening``: the first bytes of a
     connection without TLS, else empty."""
     if opening.startswith(TLS_HANDSHAKE):
-        return Rejection(host, Fault.UNEXPECTED_TLS)
+        return Rejection(host, RejectionCause.UNEXPECTED_TLS)
     is_large = error.response.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
-    fault = Fault.TOO_LARGE if is_large else Fault.MALFORMED
+    fault = RejectionCause.TOO_LARGE if is_large else RejectionCause.MALFORMED
     return Rejection(host, fault, request or _request_of(host, opening), str(error))
 
 

@@ -40,7 +40,7 @@ from parkingd.web.http.messages import (
     refusal,
 )
 from parkingd.web.http.pools import LARGE_MAX, Busy, Client, ConnectionPool
-from parkingd.web.http.rejections import Fault, Rejection, bad_request, failed_handshake
+from parkingd.web.http.rejections import Rejection, RejectionCause, bad_request, failed_handshake
 
 UNIDENTIFIED_MAX: Final = 256
 """The maximum number of connections that have not sent a request yet, or whose last request had no
@@ -284,7 +284,7 @@ class HttpServer:
             return self._overloaded(f"this port is serving {LARGE_MAX} long lists")
         if not pool.admit(client, self._unidentified):
             reason = f"this port is serving {pool.connections_max} {pool.name}"
-            self._rejected(Rejection(client.host, Fault.OVERLOADED, request, reason))
+            self._rejected(Rejection(client.host, RejectionCause.OVERLOADED, request, reason))
             return self._overloaded(reason)
         client.is_large = route.is_large
         return route

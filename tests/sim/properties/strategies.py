@@ -324,7 +324,7 @@ counts = st.integers(-(2**48), 2**48)
 positions = st.none() | st.tuples(walls, st.integers(-(2**63), 2**63 - 1))
 totals_rows = st.tuples(quarters, names, *[counts] * 6)
 past_wants = every_field(
-    past.Want,
+    past.WantedQuarter,
     quarters,
     st.none() | up_to(4, st.tuples(replicas, st.booleans(), digests)),
     positions,

@@ -6,7 +6,7 @@ from unittest.mock import patch
 import pytest
 
 from parkingd.formats.lists import json_objects, separated, sheet_tables, text_source
-from parkingd.formats.lists.car_list import CarList, ListOptions, Row
+from parkingd.formats.lists.car_list import CarList, EntryRow, ListOptions
 from parkingd.formats.lists.car_rows import RowReader
 from parkingd.formats.lists.import_rows import (
     BATCH_BYTES_MAX,
@@ -111,7 +111,7 @@ def test_every_form_is_read_alike_by_block_and_by_line(header, usual, odd_lines)
 def test_the_plate_of_a_row_with_an_iso_time_is_checked(cell, plate):
     _, rows, _ = read(table("plate,gate,time\n", [(90, f"{cell},1,{NOON}")]))
     assert [row.line for row in rows if isinstance(row, BadRow)] == ([] if plate else [92])
-    assert plate is None or rows[90] == Row(92, plate, 1, NOON_MS)
+    assert plate is None or rows[90] == EntryRow(92, plate, 1, NOON_MS)
 
 
 def survey(source):
@@ -134,7 +134,7 @@ def survey(source):
 def test_one_unusual_gate_among_6000_rows_needs_no_request_while_rows_are_sent(cell, gate):
     lines = [f"CAR{number},{cell if number == 5_000 else 1},{NOON}" for number in range(6_000)]
     rows = list(survey(io.BytesIO("\n".join(["plate,gate,time", *lines]).encode())).rows())
-    gates = [row.gate if isinstance(row, Row) else None for row in rows]
+    gates = [row.gate if isinstance(row, EntryRow) else None for row in rows]
     assert gates == [1] * 5_000 + [gate] + [1] * 999
 
 
@@ -145,7 +145,7 @@ def test_a_gate_name_appended_after_the_first_pass_fails_its_row_without_a_reque
         cars = survey(source)
         with path.open("a") as growing:
             growing.write("B2,Nord\nC3,2\n")
-        assert [type(row) for row in cars.rows()] == [Row, BadRow, Row]
+        assert [type(row) for row in cars.rows()] == [EntryRow, BadRow, EntryRow]
 
 
 @pytest.mark.parametrize("last", ["", "\nB2,1"])

@@ -94,7 +94,7 @@ MESSAGES: tuple[msg.Message, ...] = (
     ),
     msg.PastAsk(17, 99, 4),
     msg.PastChanges(17, 99, 6, ((1_988_888, 2**62),), True),
-    msg.PastWant(18, (past.Want(1_988_888, ((REPLICA, True, 5),), (WALL_MS, -7)),)),
+    msg.PastWant(18, (past.WantedQuarter(1_988_888, ((REPLICA, True, 5),), (WALL_MS, -7)),)),
     msg.PastPage(18, (past.Part(1_988_888, COUNTS, (DENIAL,), (WALL_MS, 3)),), CONTEXT),
     msg.PastPush(19, (DENIAL,)),
     msg.PastAck(19),

@@ -13,7 +13,7 @@ from parkingd.cli.demo.car_park_day import (
     GATES,
     LANE_COMPUTERS,
     STAY_MIN,
-    Reading,
+    OccupancyReading,
     plates,
     read_day,
     steps_of,
@@ -25,12 +25,12 @@ MIDNIGHT = datetime(2025, 12, 20, tzinfo=UTC)
 every_day = pytest.mark.parametrize("day", DAYS)
 
 
-def readings_of(day: str) -> list[Reading]:
+def readings_of(day: str) -> list[OccupancyReading]:
     return read_day(DATA / DAYS[day].file, DAYS[day].spaces)
 
 
-def reading(hour: int, minute: int, second: int, occupied: int) -> Reading:
-    return Reading(MIDNIGHT.replace(hour=hour, minute=minute, second=second), occupied)
+def reading(hour: int, minute: int, second: int, occupied: int) -> OccupancyReading:
+    return OccupancyReading(MIDNIGHT.replace(hour=hour, minute=minute, second=second), occupied)
 
 
 def lot(inside: int, spaces: int, state: str) -> dict[str, object]:

@@ -8,7 +8,7 @@ from unittest.mock import AsyncMock, MagicMock
 import pytest
 
 from parkingd.cli.install import restore, settings
-from parkingd.cli.install.sources import InstallRequest, Source
+from parkingd.cli.install.sources import ConfigSource, InstallRequest
 from parkingd.core.lot.metadata import lot_id
 from parkingd.core.time.causal import CausalContext
 from parkingd.errors import ConfigError
@@ -106,4 +106,4 @@ def test_a_record_joins_no_other_car_park_even_without_its_identity_file(
         flags | ({"join": "-"} if cookie else {}), None, None, False, 0, {}, []
     )
     with pytest.raises(ConfigError if refusal else AcceptedError, match=refusal):
-        settings.ServiceSettings(Source({}, {}, is_service=True), request, None)
+        settings.ServiceSettings(ConfigSource({}, {}, is_service=True), request, None)

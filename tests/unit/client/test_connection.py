@@ -128,9 +128,9 @@ def test_a_connection_uses_one_descriptor_and_releases_it(listener):
 
 def test_writing_to_a_closed_connection_does_not_raise_sigpipe(listener):
     program = (
-        "import signal, sys; from parkingd.client.control.connection import Connection;"
+        "import signal, sys; from parkingd.client.control.connection import ControlConnection;"
         "signal.signal(signal.SIGPIPE, signal.SIG_DFL); from pathlib import Path;"
-        "made = Connection(Path(sys.argv[1]));"
+        "made = ControlConnection(Path(sys.argv[1]));"
         "made.exchange(30); print(made.is_established, flush=True); input(); made.send(b'request')"
     )
     command = [sys.executable, "-c", program, listener.getsockname()]

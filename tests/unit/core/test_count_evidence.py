@@ -8,14 +8,14 @@ from parkingd.core.count.replicated_facts import (
     earlier_tombstones,
     kept_tombstones,
 )
-from parkingd.core.count.visits import Reading, evidence_of
+from parkingd.core.count.visits import EvidenceSettings, evidence_of
 from parkingd.core.events.kinds import MATCHED_EXACT, MATCHED_NONE
 from parkingd.core.events.records import Stay, StayExtra, Tombstone, removal_tombstone
 from parkingd.core.time.hybrid import from_ms
 from tests.support.counted_lot import PLATES, UNREAD
 from tests.support.limited_lot import FULL, Company
 
-READING = Reading(horizon=0, reread=from_ms(10), has_kinds=True)
+READING = EvidenceSettings(horizon=0, reread=from_ms(10), has_kinds=True)
 
 
 def exit_at(ms, since_ms=None, gate=2):

@@ -21,7 +21,7 @@ from parkingd.protocol.values.past import (
     ReadPast,
     Taken,
     TakePage,
-    Want,
+    WantedQuarter,
 )
 from parkingd.storage.damage.rebuild import rebuild_at_start
 from parkingd.storage.history import copies, counter, past_search
@@ -306,7 +306,9 @@ def test_a_retry_counts_once_if_a_repair_moves_it_before_the_first_record() -> N
     history = history_of(line(5_000, "entered", "A", 1, 7), line(6_000, "entered", "A", 2, 7))
     other = history_of(line(0, "entered", "B", 3))
     all_counts(other)
-    history.run(TakePage(other.run(ReadPage((Want(FIRST, ()),), 9)).parts, 0, NOTHING_ERASED))
+    history.run(
+        TakePage(other.run(ReadPage((WantedQuarter(FIRST, ()),), 9)).parts, 0, NOTHING_ERASED)
+    )
     write(history, journal_moved=(MovedLines(2, 2, 2, -2_000),))
     assert totals(history) == [2, 0, 0]
 
@@ -598,7 +600,7 @@ def test_a_quarter_that_changes_while_it_is_copied_is_counted_as_it_is_stored(
     monkeypatch.setattr(copies, "STEP_LINES", 1)
     source = history_of(*(line(100 + n, "entered", f"P{n}") for n in range(8)))
     source.run_counts(0)
-    parts = source.run(ReadPage((Want(FIRST, ()),))).parts
+    parts = source.run(ReadPage((WantedQuarter(FIRST, ()),))).parts
     history = MemoryHistory.empty()
     for place, _ in enumerate(history.answer(TakePage(parts, 0, NOTHING_ERASED))):
         if place != step:

@@ -11,7 +11,7 @@ from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.lines import ErasedLines, LineFilter, MovedLines
-from parkingd.protocol.values.past import FindPlates, ReadLatest, ReadPage, ReadPast, Want
+from parkingd.protocol.values.past import FindPlates, ReadLatest, ReadPage, ReadPast, WantedQuarter
 from parkingd.storage.history import erasures, journal_table, past_search
 from parkingd.storage.history.journal_table import LineQuery, greatest_seq
 from tests.support.memory_history import MemoryHistory, instructions_of, run_steps
@@ -71,7 +71,7 @@ READERS: dict[str, Callable[[MemoryHistory], object]] = {
     "past": lambda it: it.run(ReadPast(LineFilter(), 99)),
     "search": lambda it: it.run(FindPlates("GONE", 9, 0)),
     "office": lambda it: it.run(ReadLatest(MONDAY_MS)),
-    "member": lambda it: it.run(ReadPage((Want(MONDAY_MS // QUARTER_MS, ()),), 99)),
+    "member": lambda it: it.run(ReadPage((WantedQuarter(MONDAY_MS // QUARTER_MS, ()),), 99)),
 }
 
 

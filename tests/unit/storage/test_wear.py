@@ -11,7 +11,14 @@ import pytest
 from parkingd.protocol.api.effects import Persist
 from parkingd.protocol.api.event_types import QUARTER_MS
 from parkingd.protocol.values.lines import Occurrence
-from parkingd.protocol.values.past import Census, ListChanges, ReadLatest, ReadPage, TakePage, Want
+from parkingd.protocol.values.past import (
+    Census,
+    ListChanges,
+    ReadLatest,
+    ReadPage,
+    TakePage,
+    WantedQuarter,
+)
 from parkingd.storage.disk.data_dir import DataDir
 from parkingd.storage.state import database as database_module
 from parkingd.storage.state.database import DRAFT_ROWS_MAX, Database
@@ -108,13 +115,13 @@ def test_a_page_has_the_lines_of_a_discarded_draft(writer: Writer) -> None:
     writer.submit(Persist(journal=(entry(1),)))
     writer.ask(ListChanges(0))
     writer.submit(Persist(meta=(("key", b"value"),)))
-    (part,) = writer.ask(ReadPage((Want(QUARTER, ()),))).parts
+    (part,) = writer.ask(ReadPage((WantedQuarter(QUARTER, ()),))).parts
     assert ([line.plate for line in part.lines], part.counts.lines) == (["P1"], 1)
 
 
 def test_a_copy_and_an_anchor_are_committed_at_once(writer: Writer) -> None:
     writer.submit(Persist(journal=(entry(1),)))
-    (part,) = writer.ask(ReadPage((Want(QUARTER, ()),))).parts
+    (part,) = writer.ask(ReadPage((WantedQuarter(QUARTER, ()),))).parts
     writer.ask(ListChanges(0))
     writer.new_commits()
     copy = part._replace(lines=(entry(2)._replace(seq=0),))

@@ -41,7 +41,7 @@ from parkingd.protocol.values.past import (
     TakeTotals,
     TotalsPage,
     TotalsTaken,
-    Want,
+    WantedQuarter,
     Wants,
 )
 from parkingd.protocol.wire.messages import (
@@ -114,7 +114,7 @@ class _Round:
     name: str
     progress: _Progress
     changes: PastChanges | None = None
-    wants: tuple[Want, ...] = ()
+    wants: tuple[WantedQuarter, ...] = ()
     totals: ReadTotals | None = None
     """The page of totals that is being copied."""
     request: _Request | None = None
@@ -407,7 +407,7 @@ def _answers(response: _Response, request: _Request | None) -> bool:
             return False
 
 
-def _first_wants(wants: tuple[Want, ...]) -> tuple[Want, ...]:
+def _first_wants(wants: tuple[WantedQuarter, ...]) -> tuple[WantedQuarter, ...]:
     """The first of the wanted quarter-hours, as many as fit into one request. Each carries the
     digests of its groups of journal lines. If a digest does not fit, the member sends that group's
     lines even if this node has them."""
@@ -419,7 +419,9 @@ def _first_wants(wants: tuple[Want, ...]) -> tuple[Want, ...]:
     return tuple(want for want, total in zip(first, totals, strict=True) if total <= GROUPS_MAX)
 
 
-def _remaining(wants: tuple[Want, ...], parts: tuple[Part, ...]) -> tuple[Want, ...]:
+def _remaining(
+    wants: tuple[WantedQuarter, ...], parts: tuple[Part, ...]
+) -> tuple[WantedQuarter, ...]:
     """What is still wanted after these parts."""
     answered = zip(wants, parts, strict=False)
     begun = [want._replace(after=part.next) for want, part in answered if part.next is not None]

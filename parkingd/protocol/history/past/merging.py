@@ -29,7 +29,7 @@ NAMED_LATER: Final = "named_later"
 """The detail key of a line that was written with the replica id in place of the member's name."""
 
 
-class Erasures:
+class ErasureUnion:
     """The union of erasures, for lines that arrive after them."""
 
     def __init__(self) -> None:

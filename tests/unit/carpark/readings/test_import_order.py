@@ -7,7 +7,7 @@ from parkingd.carpark.api.list_arguments import ImportRow
 from parkingd.carpark.api.outcomes import Change, ImportResult, SkippedRows
 from parkingd.carpark.readings.imports import BATCH_GAP_MS
 from parkingd.core.events.records import stay_since_ms
-from parkingd.formats.lists.import_rows import LeftRow, Row, in_order
+from parkingd.formats.lists.import_rows import EntryRow, LeftRow, in_order
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
 from tests.support.scripted import Box, Stage
 
@@ -20,13 +20,15 @@ class Log:
         self.start_ms = box.now.wall_ms - 3_600_000
 
     def run(self, text: str) -> ImportResult:
-        rows: list[Row | LeftRow] = []
+        rows: list[EntryRow | LeftRow] = []
         for line, word in enumerate(text.split(), 1):
             plate, _, seconds = word[1:].partition("@")
             at_ms = self.start_ms + 1_000 * int(seconds) if seconds else None
             is_entry = word[0] == "+"
             rows.append(
-                Row(line, plate, 1, at_ms) if is_entry else LeftRow(line, plate, 1, None, at_ms)
+                EntryRow(line, plate, 1, at_ms)
+                if is_entry
+                else LeftRow(line, plate, 1, None, at_ms)
             )
         sent = in_order(rows, self.box.now.wall_ms, "the day")
         result = self.box.ask(ImportRows(tuple(ImportRow(*row) for row in sent)), ImportResult)
@@ -94,7 +96,7 @@ def test_a_later_entry_is_named_and_every_skipped_row_has_its_reason(log: Log) -
 
 @pytest.mark.parametrize("age_ms", [0, 60_000])
 def test_of_entries_without_a_time_the_last_row_counts(log: Log, age_ms: int) -> None:
-    rows = [Row(line, "KA1", gate, None) for line, gate in enumerate((1, 1, 2, 1, 2), 1)]
+    rows = [EntryRow(line, "KA1", gate, None) for line, gate in enumerate((1, 1, 2, 1, 2), 1)]
     for day, accepted in (("the day", 4), ("the day", 0), ("the next day", 0)):
         sent = in_order(rows, log.box.now.wall_ms - age_ms, day)
         result = log.box.ask(ImportRows(tuple(ImportRow(*row) for row in sent)), ImportResult)
@@ -163,7 +165,7 @@ def test_an_exit_before_its_entry_fails_and_a_future_exit_causes_a_warning(log: 
     assert ([row.line for row in result.failed], result.warnings) == ([1], ("future_exit",))
 
 
-def passages(log: Log, rows: list[Row | LeftRow]) -> list[tuple[int, bool, int | None]]:
+def passages(log: Log, rows: list[EntryRow | LeftRow]) -> list[tuple[int, bool, int | None]]:
     """Import the rows. Returns every entry and exit of the journal: second, is an exit, gate."""
     sent = in_order(rows, log.box.now.wall_ms, "the day")
     log.box.ask(ImportRows(tuple(ImportRow(*row) for row in sent)), ImportResult)
@@ -177,9 +179,9 @@ def passages(log: Log, rows: list[Row | LeftRow]) -> list[tuple[int, bool, int |
 @pytest.mark.parametrize("first_form", ["oldest first", "newest first", "stays"])
 def test_every_form_of_a_list_gives_the_same_lines(log: Log, plate: str, first_form: str) -> None:
     stays = [(log.start_ms + 1_000 * it, log.start_ms + 1_000 * (it + 60)) for it in (0, 100)]
-    moves: list[Row | LeftRow] = []
+    moves: list[EntryRow | LeftRow] = []
     for came_ms, left_ms in stays:
-        moves += [Row(1, plate, 1, came_ms), LeftRow(1, plate, 2, None, left_ms)]
+        moves += [EntryRow(1, plate, 1, came_ms), LeftRow(1, plate, 2, None, left_ms)]
     forms = {
         "oldest first": moves,
         "newest first": moves[::-1],

@@ -6,7 +6,7 @@ import pytest
 from parkingd.core.plates.normalization import REGION_MARK, normalise_plate
 from parkingd.errors import UsageError
 from parkingd.formats.lists.car_list import CarList, ListOptions
-from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.import_rows import EntryRow, LeftRow
 from parkingd.formats.lists.records import BadRow
 from tests.unit.formats.lists.reading import local_ms
 
@@ -16,7 +16,7 @@ def cars(data: bytes | str, **options: Any) -> CarList:
     return CarList(source, lambda: {"Nord 1": 4}, ListOptions(**options))
 
 
-def rows(data: bytes | str, **options: Any) -> list[Row | BadRow]:
+def rows(data: bytes | str, **options: Any) -> list[EntryRow | BadRow]:
     return list(cars(data, **options).rows())
 
 
@@ -25,29 +25,29 @@ NOON_MS = 1_785_585_600_000
 
 def test_rows_without_a_header_are_plate_gate_and_perhaps_a_time() -> None:
     assert rows("A,1\nB,2,2026-08-01T12:00:00Z\n C , 3 ,\n") == [
-        Row(1, "A", 1, None),
-        Row(2, "B", 2, NOON_MS),
-        Row(3, "C", 3, None),
+        EntryRow(1, "A", 1, None),
+        EntryRow(2, "B", 2, NOON_MS),
+        EntryRow(3, "C", 3, None),
     ]
 
 
 def test_a_header_names_the_columns_and_harmless_ones_are_not_used() -> None:
     text = "gate,colour,Plate,time\r\n1,red,A,2026-08-01T14:00:00.5+02:00\r\n2,blue,B,\r\n"
-    assert rows(text) == [Row(2, "A", 1, NOON_MS + 500), Row(3, "B", 2, None)]
+    assert rows(text) == [EntryRow(2, "A", 1, NOON_MS + 500), EntryRow(3, "B", 2, None)]
 
 
 def test_quotes_are_removed() -> None:
-    assert rows('"A ""1""",1\n"B",2') == [Row(1, 'A "1"', 1, None), Row(2, "B", 2, None)]
+    assert rows('"A ""1""",1\n"B",2') == [EntryRow(1, 'A "1"', 1, None), EntryRow(2, "B", 2, None)]
 
 
 def test_json_lines_are_read_and_an_empty_unknown_key_is_not_used() -> None:
     first = '{"plate": "A", "gate": 1, "time": "2026-08-01T12:00:00Z", "x": []}'
     second = '{"gate": 2, "plate": "B", "time": null}'
-    assert rows(f"{first}\n\n{second}") == [Row(1, "A", 1, NOON_MS), Row(3, "B", 2, None)]
+    assert rows(f"{first}\n\n{second}") == [EntryRow(1, "A", 1, NOON_MS), EntryRow(3, "B", 2, None)]
 
 
 def test_a_byte_order_mark_and_windows_line_ends_do_no_harm() -> None:
-    assert rows(b"\xef\xbb\xbfplate,gate\r\nA,1\r\n") == [Row(2, "A", 1, None)]
+    assert rows(b"\xef\xbb\xbfplate,gate\r\nA,1\r\n") == [EntryRow(2, "A", 1, None)]
 
 
 def test_the_only_row_of_a_table_fails_with_its_line_as_in_version_010() -> None:
@@ -81,7 +81,7 @@ def test_an_invalid_csv_line_fails_alone(text: str) -> None:
     bad, good = rows(f"{text}\nB,1\n")
     assert isinstance(bad, BadRow)
     assert bad.line == 1
-    assert good == Row(2, "B", 1, None)
+    assert good == EntryRow(2, "B", 1, None)
 
 
 @pytest.mark.parametrize(
@@ -114,7 +114,7 @@ def test_a_region_with_half_a_surrogate_pair_fails_its_row() -> None:
 
 def test_an_overlong_line_fails_alone() -> None:
     result = rows(b"A,1\n" + b"x" * 200_000 + b"\nB,1\n")
-    assert [(type(row), row.line) for row in result] == [(Row, 1), (BadRow, 2), (Row, 3)]
+    assert [(type(row), row.line) for row in result] == [(EntryRow, 1), (BadRow, 2), (EntryRow, 3)]
 
 
 CARS = "plate,gate,time\nA1,1,2026-08-01T12:00:00Z\nB2,2,\n"
@@ -169,9 +169,9 @@ def test_a_table_is_read_as_people_and_spreadsheets_save_it(text: str, encoding:
     ],
 )
 def test_columns_are_found_by_their_names_in_any_order(header: str) -> None:
-    assert rows(f"{header}\nA1,1,2026-08-01T12:00:00Z\n") == [Row(2, "A1", 1, NOON_MS)]
+    assert rows(f"{header}\nA1,1,2026-08-01T12:00:00Z\n") == [EntryRow(2, "A1", 1, NOON_MS)]
     backwards = ",".join(reversed(header.split(",")))
-    assert rows(f"{backwards}\n2026-08-01T12:00:00Z,1,A1\n") == [Row(2, "A1", 1, NOON_MS)]
+    assert rows(f"{backwards}\n2026-08-01T12:00:00Z,1,A1\n") == [EntryRow(2, "A1", 1, NOON_MS)]
 
 
 def test_a_date_and_a_time_of_day_are_one_time() -> None:
@@ -182,9 +182,9 @@ def test_a_date_and_a_time_of_day_are_one_time() -> None:
 
 def test_the_code_page_detected_from_the_header_applies_to_the_plates() -> None:
     text = "Госномер;Ворота\nА 123 ВС;1\n"
-    assert rows(text.encode("cp1251")) == [Row(2, "А 123 ВС", 1, None)]
+    assert rows(text.encode("cp1251")) == [EntryRow(2, "А 123 ВС", 1, None)]
     text = "車両番号,ゲート\n品川330あ12,1\n"
-    assert rows(text.encode("cp932")) == [Row(2, "品川330あ12", 1, None)]
+    assert rows(text.encode("cp932")) == [EntryRow(2, "品川330あ12", 1, None)]
 
 
 def test_letters_of_an_unknown_code_page_are_not_guessed() -> None:
@@ -193,9 +193,9 @@ def test_letters_of_an_unknown_code_page_are_not_guessed() -> None:
     bad, good = found.rows()
     assert isinstance(bad, BadRow)
     assert "--encoding" in found.questions.text()[0]
-    assert good == Row(3, "B2", 1, None)
-    assert rows(text, encoding="cp1251")[0] == Row(2, "А 123 ВС", 1, None)
-    assert rows("plate,gate\nMÜ-AB 1,1\n".encode("cp1252")) == [Row(2, "MÜ-AB 1", 1, None)]
+    assert good == EntryRow(3, "B2", 1, None)
+    assert rows(text, encoding="cp1251")[0] == EntryRow(2, "А 123 ВС", 1, None)
+    assert rows("plate,gate\nMÜ-AB 1,1\n".encode("cp1252")) == [EntryRow(2, "MÜ-AB 1", 1, None)]
 
 
 def test_an_undecodable_byte_fails_only_its_row() -> None:
@@ -203,7 +203,7 @@ def test_an_undecodable_byte_fails_only_its_row() -> None:
         "plate,gate\nMü1".encode() + b"\xfc" + ",1\nMÜ2,1\n".encode(), encoding="utf-8"
     )
     assert isinstance(bad, BadRow)
-    assert good == Row(3, "MÜ2", 1, None)
+    assert good == EntryRow(3, "MÜ2", 1, None)
 
 
 @pytest.mark.parametrize(
@@ -222,10 +222,10 @@ def test_json_is_read_as_lines_and_as_an_array(text: str) -> None:
 
 def test_a_gate_has_a_number_or_a_name_that_the_lot_knows() -> None:
     known, unknown = rows("plate,gate\nA1,nord 1\nB2,South\n")
-    assert known == Row(2, "A1", 4, None)
+    assert known == EntryRow(2, "A1", 4, None)
     assert isinstance(unknown, BadRow)
     assert "set gate-name" in unknown.reason
-    assert rows("plate\nA1\n", gate=3) == [Row(2, "A1", 3, None)]
+    assert rows("plate\nA1\n", gate=3) == [EntryRow(2, "A1", 3, None)]
 
 
 @pytest.mark.parametrize(
@@ -270,7 +270,7 @@ def test_a_column_with_the_region_keeps_equal_plates_apart(name: str) -> None:
 
 def test_a_type_that_is_a_group_is_no_direction() -> None:
     found = cars("plate,gate,type\nA1,1,visitor\n")
-    assert list(found.rows()) == [Row(2, "A1", 1, None)]
+    assert list(found.rows()) == [EntryRow(2, "A1", 1, None)]
 
 
 @pytest.mark.parametrize(
@@ -286,7 +286,7 @@ def test_the_date_order_is_inferred_from_all_dates(other: str, given: str | None
     text = f"plate,gate,time\nA1,1,02/01/2026 12:00\nB2,1,{other}\n"
     month = 3 - day
     expected = local_ms(f"2026-{month:02}-{day:02}T12:00")
-    assert rows(text, dates=given)[0] == Row(2, "A1", 1, expected)
+    assert rows(text, dates=given)[0] == EntryRow(2, "A1", 1, expected)
 
 
 @pytest.mark.parametrize(
@@ -320,7 +320,7 @@ def test_an_ambiguous_date_fails_only_its_row(others: str) -> None:
 def test_a_last_row_that_is_cut_off_fails() -> None:
     text = "plate,gate,time,exit time\nA1,1,2026-08-01 08:00"
     assert rows(text)[0].reason.code == "row_cut_off"
-    assert isinstance(rows(f"{text}\n")[0], Row)
+    assert isinstance(rows(f"{text}\n")[0], EntryRow)
 
 
 @pytest.mark.parametrize(
@@ -353,8 +353,8 @@ def test_the_detected_format_and_unused_columns_are_reported() -> None:
     detected = found.detected
     assert (detected.header, detected.unused) == (2, ("make", "colour"))
     assert detected.columns == {"plate": "plate", "gate": "gate"}
-    assert detected.first == Row(3, "A1", 1, None)
-    assert list(found.rows()) == [Row(3, "A1", 1, None)]
+    assert detected.first == EntryRow(3, "A1", 1, None)
+    assert list(found.rows()) == [EntryRow(3, "A1", 1, None)]
     assert found.warnings() == [
         "not read as a plate: line 1 ('My cars'), line 4 ('Sum 1'); 2 in all"
     ]
@@ -375,8 +375,8 @@ def test_a_time_in_the_future_causes_a_warning() -> None:
 def test_a_field_in_quotes_may_have_several_lines() -> None:
     text = 'plate,gate,remark\nA1,1,"two\nlines"\n"B\n2",1,\nC3,1,"never closed\nD4,1,\n'
     one, two, broken, last = rows(text)
-    assert (one, two) == (Row(2, "A1", 1, None), Row(4, "B 2", 1, None))
-    assert (broken, last) == (BadRow(6, "broken quotes"), Row(7, "D4", 1, None))
+    assert (one, two) == (EntryRow(2, "A1", 1, None), EntryRow(4, "B 2", 1, None))
+    assert (broken, last) == (BadRow(6, "broken quotes"), EntryRow(7, "D4", 1, None))
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import pytest
 from parkingd.cli.grammar.file_arguments import add_import, check_import
 from parkingd.errors import UsageError
 from parkingd.formats.lists.car_list import CarList, ListOptions
-from parkingd.formats.lists.import_rows import LeftRow, Row
+from parkingd.formats.lists.import_rows import EntryRow, LeftRow
 from parkingd.formats.lists.records import BadRow, SkippedRow
 from tests.unit.formats.lists.reading import local_ms
 
@@ -29,9 +29,9 @@ def cars(text: str, flags: str = "") -> CarList:
 def inside(text: str, flags: str = "") -> list[str]:
     last = {}
     for row in cars(text, flags).rows():
-        assert isinstance(row, Row | LeftRow), row
+        assert isinstance(row, EntryRow | LeftRow), row
         last[row.plate] = row
-    return [plate for plate, row in last.items() if isinstance(row, Row)]
+    return [plate for plate, row in last.items() if isinstance(row, EntryRow)]
 
 
 def asked(text: str, flags: str = "") -> str:
@@ -244,7 +244,7 @@ def test_an_exit_time_is_read_and_every_guess_is_a_warning(
     names: str, cells: str, left: str | None, warning: str
 ) -> None:
     found = cars(f"plate,gate,{names}\nQA11,1,{cells}\n")
-    entry = Row(2, "QA11", 1, local_ms(CAME))
+    entry = EntryRow(2, "QA11", 1, local_ms(CAME))
     assert list(found.rows()) == [LeftRow(*entry, local_ms(left)) if left else entry]
     assert [warning in text for text in found.warnings()] == [True] * bool(warning)
 

@@ -5,7 +5,7 @@ from zipfile import ZipFile
 import pytest
 
 from parkingd.errors import UsageError
-from parkingd.formats.lists.car_list import CarList, Row
+from parkingd.formats.lists.car_list import CarList, EntryRow
 from parkingd.formats.lists.choices import NO_CHOICES
 from parkingd.formats.lists.column_names import TICKETS
 from parkingd.formats.lists.header import HeaderFinder
@@ -32,8 +32,8 @@ def test_the_first_sheet_with_a_header_is_read() -> None:
         )
     )
     assert list(cars.rows()) == [
-        Row(3, "KA-PI 314", 1, local_ms("2026-08-01T12:00")),
-        Row(4, "12345", 2, None),
+        EntryRow(3, "KA-PI 314", 1, local_ms("2026-08-01T12:00")),
+        EntryRow(4, "12345", 2, None),
     ]
     assert cars.detected.form == "a spreadsheet, sheet 'S2' of 2"
     assert cars.detected.header == 2
@@ -110,7 +110,10 @@ class TestMergedCells:
 
     def test_a_range_may_fill_the_sheet(self, save):
         file = save([["Plate", "Gate"], ["A1", 2], ["A2", ""]], merged=[(1, 1, 1_048_575, 16_383)])
-        assert list(CarList(file).rows()) == [Row(2, "A1", 2, None), Row(3, "A2", 2, None)]
+        assert list(CarList(file).rows()) == [
+            EntryRow(2, "A1", 2, None),
+            EntryRow(3, "A2", 2, None),
+        ]
 
     def test_a_wide_name_applies_to_each_column_that_has_values(self, save):
         rows = [["Plate", "", "Until", ""], ["AB123", "CD456", "2099-01-01", ""]]
@@ -177,7 +180,7 @@ def test_a_long_cell_is_read_whole_or_not_at_all():
 @pytest.mark.slow
 def test_a_time_in_microseconds_needs_no_sixteenth_digit():
     cars = CarList(workbook([["plate", "gate", "time"], ["A1", 1, 1_785_571_200_000_000]]))
-    assert list(cars.rows()) == [Row(2, "A1", 1, 1_785_571_200_000)]
+    assert list(cars.rows()) == [EntryRow(2, "A1", 1, 1_785_571_200_000)]
 
 
 def _stray(column: str, row: int, text: str = "x") -> io.BytesIO:
