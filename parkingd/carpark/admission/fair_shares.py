@@ -54,6 +54,7 @@ class FairShares:
         """Load the saved reservations. ``exchange`` starts an anti-entropy exchange with a member.
         ``unconfirmed`` returns how many of this node's admissions a member has not acknowledged."""
         self._shared = shared
+        self._state = shared.replica.state
         self._exchange = exchange
         self._sizes = ShareSizes(shared, unconfirmed)
         self._own_goodbye = own_goodbye
@@ -79,13 +80,13 @@ class FairShares:
     @property
     def is_on(self) -> bool:
         """Whether the rule ``share`` is in effect."""
-        return self._shared.replica.state.metadata.apart == SHARE
+        return self._state.metadata.apart == SHARE
 
     @property
     def total(self) -> int:
         """The number of reserved spaces, which this node may not give away."""
         if self._own_goodbye.is_in_force and self.is_on:
-            return max(0, self._shared.replica.state.free)
+            return max(0, self._state.free)
         return sum(self._reserved.values())
 
     def listed(self) -> tuple[tuple[str, int], ...]:
@@ -166,7 +167,7 @@ class FairShares:
 
     def _update(self, member: Member, now: Now, *, has_departed: bool) -> None:
         name = member.name
-        is_released = member.replica in self._shared.replica.state.metadata.released
+        is_released = member.replica in self._state.metadata.released
         if is_released and name not in self._recorded():  # Otherwise it has a new replica id.
             self._release(name)
         elif self._shared.is_linked(member) or self._is_relayed_to(member):
@@ -238,7 +239,7 @@ class FairShares:
     def _recorded(self) -> set[str]:
         """The names of the other members according to the replicated state, whether or not they are
         reachable."""
-        state = self._shared.replica.state
+        state = self._state
         roster = state.roster.members(state.context.vector, state.metadata.released)
         names = {state.metadata.names[r].name for r in roster if r in state.metadata.names}
         return names - {self._shared.settings.name}
@@ -250,7 +251,7 @@ class FairShares:
         seen = {member.name for member in self._shared.members.all()}
         new = sorted(recorded - seen - departed - self._reserved.keys())
         if new:
-            free = self._shared.replica.state.free - self.total
+            free = self._state.free - self.total
             share = divided(free, len(self._reachable()) + len(new) + 1)
             for name in new:
                 self._reserve(name, share)
@@ -274,7 +275,7 @@ class FairShares:
         if goodbyes and not awaited:
             awaited = {max(goodbyes, key=goodbyes.__getitem__)} - {shared.settings.name} - met
         if self.is_on:
-            share = divided(shared.replica.state.free, max(1, len(awaited)))
+            share = divided(self._state.free, max(1, len(awaited)))
             self._replace(dict.fromkeys(sorted(awaited), share))
         if shared.has_lot and not awaited:
             self._end_wait()

@@ -58,6 +58,7 @@ class Forwarding:
     ) -> None:
         """``on_outcome`` gets the response to the latest attempt for a client of this node."""
         self._shared = shared
+        self._state = shared.replica.state
         self._gates = gates
         self._has_barrier = has_barrier
         self._on_outcome = on_outcome
@@ -72,7 +73,7 @@ class Forwarding:
     def send(self, car: PendingEnter, now: Now) -> None:
         """Send the request towards the gate's owner, unless it is already in flight and the claim
         to the gate has not changed."""
-        claim = self._shared.replica.state.metadata.claim(car.command.gate)
+        claim = self._state.metadata.claim(car.command.gate)
         fence = None if claim is None else fence_of(claim)
         attempts = car.attempts
         if attempts.fence != fence:
@@ -114,9 +115,7 @@ class Forwarding:
 
     def _on_answer(self, car: PendingEnter, member: Member, answer: _Answer, now: Now) -> None:
         if isinstance(answer, OldEnterAnswer):
-            answer = previous_release.new_enter_answer(
-                self._shared.replica.state, answer, car.command, car.key
-            )
+            answer = previous_release.new_enter_answer(self._state, answer, car.command, car.key)
         self.cancel(car)
         outcome = lane_codec.unpack_outcome_untrusted(answer.outcome, car.command)
         if not isinstance(outcome, Decision | Failure):
@@ -181,7 +180,7 @@ class Forwarding:
         """Send the outcome of another node's request back."""
         assert car.route is not None
         shared = self._shared
-        claim = shared.replica.state.metadata.claim(car.command.gate) if shared.has_lot else None
+        claim = self._state.metadata.claim(car.command.gate) if shared.has_lot else None
         answer: EnterAnswer | OldEnterAnswer
         if car.has_old_form:
             answer = previous_release.old_enter_answer(car.nonce, outcome, claim)
@@ -196,7 +195,7 @@ class Forwarding:
         if not 0 < len(car.via) < HOPS_MAX or not shared.has_lot:
             return False
         epoch, owner = car.known_claim
-        claim = shared.replica.state.metadata.claim(car.command.gate)
+        claim = self._state.metadata.claim(car.command.gate)
         if claim is not None and claim.epoch >= epoch:
             epoch = claim.epoch
             owner = self._gates.owner_of(car.command.gate, now) or claim.target or owner
@@ -220,9 +219,7 @@ class Forwarding:
         assert car.route is not None
         self._shared.questions.close(answer.nonce)
         if isinstance(answer, OldEnterAnswer) and not car.has_old_form:
-            answer = previous_release.new_enter_answer(
-                self._shared.replica.state, answer, car.command, car.key
-            )
+            answer = previous_release.new_enter_answer(self._state, answer, car.command, car.key)
         self._shared.outbox.send(car.route, replace(answer, nonce=car.nonce))
 
     # --- paths ---------------------------------------------------------------------------
@@ -233,7 +230,7 @@ class Forwarding:
         owner = self._gates.owner_of(gate, now)
         if owner is not None:
             return owner, self._hops(owner, ())
-        claim = shared.replica.state.metadata.claim(gate)
+        claim = self._state.metadata.claim(gate)
         if claim is None:
             return "", []
         # The gate is about to get a new owner, unless its owner is only out of this node's reach.

@@ -52,6 +52,7 @@ class LocalAdmission:
         the member reports what it holds and sends what this node lacks. ``claimants``: the nodes
         that own a gate or are about to."""
         self._shared = shared
+        self._state = shared.replica.state
         self._exchange = exchange
         self._claimants = claimants
         self.fair_shares = FairShares(shared, exchange, self._unacked_by, own_goodbye)
@@ -66,7 +67,7 @@ class LocalAdmission:
 
     def decide(self, car: PendingEnter, now: Now) -> ModeResult | Denial:
         """Decide the request. A gate that is held open skips the capacity check."""
-        state = self._shared.replica.state
+        state = self._state
         if self._shared.gate_mode(car.command.gate, now) == OPEN:
             return ModeResult.ADMIT
         others = self._owners_in_time(car, now)  # First, because it may reserve shares.
@@ -87,7 +88,7 @@ class LocalAdmission:
 
     def hint(self, denial: Denial) -> str:
         """Name the groups and members for which the free spaces are reserved."""
-        if denial is not Denial.FULL or self._shared.replica.state.free <= 0:
+        if denial is not Denial.FULL or self._state.free <= 0:
             return ""
         why = [kept_for(name, spaces) for name, spaces in self.fair_shares.listed()]
         if self._kept_from:
@@ -183,7 +184,7 @@ class LocalAdmission:
             acked_seq = min(
                 acked_seq, self._shared.durable_at(member).get(self._shared.replica_id, 0)
             )
-        if self._shared.replica.state.context.upto(member.replica) >= head:
+        if self._state.context.upto(member.replica) >= head:
             member.acknowledge(acked_seq)
 
     def tick(self, now: Now) -> None:

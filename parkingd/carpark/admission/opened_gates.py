@@ -54,6 +54,7 @@ class OpenedGates:
         is_owner: Callable[[int], bool],
     ) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._lanes = lanes
         self._recording = recording
         self._consensus = consensus
@@ -85,7 +86,7 @@ class OpenedGates:
         """When the driver began to wait for whom a `gate pulse` has opened the barrier; 0 if no
         such wait is open."""
         shared = self._shared
-        event = shared.replica.state.metadata.setting_event(pulse_key(gate))
+        event = self._state.metadata.setting_event(pulse_key(gate))
         if event is None or not isinstance(pulse := event.body, Setting) or not pulse.request:
             return 0
         duty = self._lanes.pulses.known(gate, pulse.request)
@@ -107,7 +108,7 @@ class OpenedGates:
             return None
         if line.at_ms > now_ms:
             return None  # Its entry would precede the denial.
-        hold = shared.replica.state.metadata.mode_event(gate, shared.site_time(now))
+        hold = self._state.metadata.mode_event(gate, shared.site_time(now))
         since_ms = max(line.at_ms, physical_ms(hold.time) if hold else now_ms - HOLD_MS)
         if not self._is_owner(gate):
             since_ms += TAKEOVER_MS
@@ -118,7 +119,7 @@ class OpenedGates:
         shared.replies.when_decided(lambda: None)
         if (line := self._wait_at_hold(gate, now)) is None:
             return
-        hold = shared.replica.state.metadata.mode_event(gate, shared.site_time(now))
+        hold = self._state.metadata.mode_event(gate, shared.site_time(now))
         if hold is not None and isinstance(hold.body, Setting) and self._is_outside(line, now):
             seed = line.request or str(line.at_ms).encode()
             request = blake2b(seed, digest_size=REQUEST_ID_BYTES, person=b"held").digest()
@@ -130,7 +131,7 @@ class OpenedGates:
     def _is_outside(self, denial: Occurrence, now: Now) -> bool:
         """Whether the denied car is still outside. It may have come in at another gate, or with its
         holder's tag."""
-        state, cars = self._shared.replica.state, self._shared.journal.gate_cars()
+        state, cars = self._state, self._shared.journal.gate_cars()
         plate, now_ms = denial.plate, self._shared.clock.cluster_time_ms(now)
         return plate is None or not (
             has_passed(state, plate, plate, denial.at_ms, now_ms)

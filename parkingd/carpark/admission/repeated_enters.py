@@ -58,6 +58,7 @@ class RepeatedEnters:
 
     def __init__(self, shared: NodeContext, rereads: Rereads, waiting_cars: WaitingCars) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._rereads = rereads
         self._waiting_cars = waiting_cars
         self._denied: dict[int, _Denied] = {}
@@ -79,7 +80,7 @@ class RepeatedEnters:
             plate = None if is_unreadable(car.key) else car.key
             now_ms = shared.event_time_ms(now)
             placed = passages.place(
-                shared.replica.state,
+                self._state,
                 PassageMessage(
                     car.command.passage, car.request, plate, car.command.gate, True, now_ms
                 ),
@@ -108,7 +109,7 @@ class RepeatedEnters:
                         judged = stay.plate
         if judged != car.key or car.placed is not None or car.own_stay is not None:
             now_ms = shared.clock.cluster_time_ms(now)
-            car.note_list_entry(*look_up(shared.replica.state, judged, now_ms, car.own_stay))
+            car.note_list_entry(*look_up(self._state, judged, now_ms, car.own_stay))
         return True
 
     def _just_denied(self, car: PendingEnter, now: Now) -> str | None:
@@ -118,14 +119,14 @@ class RepeatedEnters:
         if denied is None or denied.reason is not Denial.PLATE_DENIED:
             return None
         now_ms = self._shared.clock.cluster_time_ms(now)
-        if not self._shared.replica.state.rights_of(denied.plate, now_ms).is_blocked:
+        if not self._state.rights_of(denied.plate, now_ms).is_blocked:
             return None  # Its entry has changed, and must not admit another plate.
         is_same_passage = (
             car.command.passage is not None and car.command.passage.id == denied.passage
         )
         if is_same_passage and not is_unreadable(car.key):
             return None  # The camera corrects itself.
-        reread_ms = self._shared.replica.state.metadata.reread_ms
+        reread_ms = self._state.metadata.reread_ms
         within_ms = PASSAGE_MS if is_same_passage else min(reread_ms, UNREADABLE_MS)
         is_same = now.mono_ms - denied.mono_ms < within_ms and may_be_one_car(car.key, denied.plate)
         return denied.plate if is_same and car.listed is None else None
@@ -133,7 +134,7 @@ class RepeatedEnters:
     def refusal(self, car: PendingEnter, now: Now) -> Refusal | None:
         """The refusal of a repeated reading, apart from the rules for its plate: its passage has
         ended, or its corrected plate has no right to the space that the first reading took."""
-        state, stay = self._shared.replica.state, car.own_stay
+        state, stay = self._state, car.own_stay
         if stay is None:
             hint = "this car has since backed out or left; a new arrival needs a new passage id"
             is_ended = car.placed is not None and car.placed.step is PassageStep.KEEP
@@ -157,11 +158,11 @@ class RepeatedEnters:
             _, warnings = self._waiting_cars.read_again(stay, car.key, car.plate, car.entry_id, now)
         elif placed.step is PassageStep.CORRECT:
             warnings = (WARNING_READ_AGAIN, WARNING_CORRECTED)
-            if self._shared.replica.state.stays.visible(car.key):
+            if self._state.stays.visible(car.key):
                 warnings += (WARNING_MISSED_EXIT,)
             self._waiting_cars.correct(stay, car.key, car.plate, now)
         else:
-            warnings = kept_warnings(self._shared.replica.state, placed)
+            warnings = kept_warnings(self._state, placed)
         if not is_unreadable(car.key) and warnings[0] == WARNING_READ_AGAIN:
             self._note(
                 car.key if WARNING_CORRECTED in warnings else stay.plate, car.command.gate, now
@@ -202,7 +203,7 @@ class RepeatedEnters:
             before = None  # Another car has come since.
         is_repeated = reason == car.command.earlier.denial
         if not is_repeated and before is not None and before.reason is reason:
-            reread_ms = shared.replica.state.metadata.reread_ms
+            reread_ms = self._state.metadata.reread_ms
             is_reread = before.plate == car.key and now.mono_ms - before.mono_ms < reread_ms
             is_repeated = is_reread or before.passage == passage
         if self._just_denied(car, now) in (None, car.key):

@@ -43,6 +43,7 @@ class ShareSizes:
         """Begin without a history of the free spaces. ``unconfirmed`` returns how many local
         admissions a member has not acknowledged."""
         self._shared = shared
+        self._state = shared.replica.state
         self._unconfirmed = unconfirmed
         self._peaks: deque[_Peak] = deque()
         """The recent numbers of free spaces, descending, each with the time it was last seen."""
@@ -50,7 +51,7 @@ class ShareSizes:
     def sample_free(self, now: Now) -> None:
         """Record the present number of free spaces. Earlier numbers are kept for as long as it may
         take to notice that a member no longer hears this side."""
-        free, peaks = self._shared.replica.state.free, self._peaks
+        free, peaks = self._state.free, self._peaks
         while peaks and peaks[-1].free <= free:
             peaks.pop()
         peaks.append(_Peak(free, now.mono_ms))
@@ -60,7 +61,7 @@ class ShareSizes:
     def division(self, member: Member, reserved: int, reachable: Iterable[Member]) -> Division:
         """How this member would divide the free spaces now. Only the nodes whose joins the member
         has on disk take part."""
-        metadata = self._shared.replica.state.metadata
+        metadata = self._state.metadata
         known = present_names(metadata, self._shared.durable_at(member))
         nodes = 1 + sum(1 for other in reachable if other is not member and other.name in known)
         if self._shared.settings.name in known:
@@ -70,7 +71,7 @@ class ShareSizes:
     def share(self, member: Member, division: Division) -> int:
         """The member's share of the unreserved free spaces. Recent entries, and admissions that it
         has not acknowledged, count as free spaces."""
-        free = self._shared.replica.state.free + self._unconfirmed(member)
+        free = self._state.free + self._unconfirmed(member)
         if self._peaks:
             free = max(free, self._peaks[0].free)
         return divided(free - division.reserved, division.nodes)

@@ -66,6 +66,7 @@ class ReportExchange:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._slots: dict[tuple[str, int], dict[int, StoredReport]] = {}
         """The stored reports, by node and slot, and then by incarnation: see `_prune`."""
         self._erasure_stamp: object = None
@@ -80,7 +81,7 @@ class ReportExchange:
     def current_reports(self) -> Sequence[StoredReport]:
         """The reports that are not obsolete, without the texts that a `forget` has cleared."""
         self._erase()
-        metadata = self._shared.replica.state.metadata
+        metadata = self._state.metadata
         members = [
             (it.name, it.state, it.incarnation, it.replica) for it in self._shared.members.all()
         ]
@@ -252,11 +253,11 @@ class ReportExchange:
         if member is not None and member.state is ALIVE:
             return (member.incarnation, member.replica) != (report.incarnation, report.replica)
         is_replaced = member is not None and member.incarnation > report.incarnation
-        return is_replaced or shared.replica.state.metadata.is_forgotten(report.replica)
+        return is_replaced or self._state.metadata.is_forgotten(report.replica)
 
     def _erase(self) -> None:
         """Clear all texts if a plate was forgotten since the last call."""
-        state = self._shared.replica.state
+        state = self._state
         if self._erasure_stamp is state.stays.erasure_stamp:
             return
         self._erasure_stamp = state.stays.erasure_stamp

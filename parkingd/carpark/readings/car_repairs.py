@@ -70,6 +70,7 @@ class CarRepairs:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
+        self._state = shared.replica.state
 
     def perform(self, command: Correct | CorrectToExit | Remove, now: Now) -> Outcome:
         """Validate a correction or a removal, and create its events. The caller sends the returned
@@ -86,13 +87,13 @@ class CarRepairs:
         """Remove the car whose exit a `let-in` says was missed. ``entering``: the key of the car
         that is let in. A failure means that nothing was recorded."""
         assert command.missed_exit is not None
-        plate = key_of(self._shared.replica.state, command.missed_exit)
+        plate = key_of(self._state, command.missed_exit)
         if plate is None:
             return invalid_plate(command.missed_exit)
         if plate == entering:
             hint = "omit it: a car's own earlier stay ends in any case"
             return Failure(ErrorCode.USAGE, f"the missed exit is that of {plate} itself", hint)
-        denied_ms, inside = command.denied_ms, self._shared.replica.state.stays.visible(plate)
+        denied_ms, inside = command.denied_ms, self._state.stays.visible(plate)
         if denied_ms is not None and any(stay_since_ms(it) > denied_ms for it in inside):
             reason = f"{plate} has come in since the denial: nothing was done"
             return Failure(ErrorCode.NOT_CURRENT, reason, "look at the gate, then decide again")
@@ -102,12 +103,10 @@ class CarRepairs:
         return self._remove(Remove(plate, None, request, reason=command.reason), now)
 
     def _correct(self, command: Correct, now: Now) -> Outcome:
-        old, new = (
-            key_of(self._shared.replica.state, it) for it in (command.old_plate, command.new_plate)
-        )
+        old, new = (key_of(self._state, it) for it in (command.old_plate, command.new_plate))
         if old is None or new is None:
             return invalid_plate(command.old_plate if old is None else command.new_plate)
-        effect = repeated(self._shared.replica.state, command.request, VERB_CORRECT, new)
+        effect = repeated(self._state, command.request, VERB_CORRECT, new)
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
@@ -115,7 +114,7 @@ class CarRepairs:
             return Change((), (effect_dot(effect),), as_retry(), what)
         if old == new:
             return Failure(ErrorCode.USAGE, f"{old} and {new} are the same plate")
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         inside = stays.visible(old)
         if not inside:
             return not_inside(old)
@@ -134,17 +133,17 @@ class CarRepairs:
 
     def _correct_to_exit(self, command: CorrectToExit, now: Now) -> Outcome:
         """Turn the car's last entry into an exit: the camera read the car on its way out."""
-        plate = key_of(self._shared.replica.state, command.plate)
+        plate = key_of(self._state, command.plate)
         if plate is None:
             return invalid_plate(command.plate)
-        effect = repeated(self._shared.replica.state, command.request, VERB_EXIT, plate)
+        effect = repeated(self._state, command.request, VERB_EXIT, plate)
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
             assert command.request is not None
-            left = first_exit(self._shared.replica.state, command.request, plate, 0)
+            left = first_exit(self._state, command.request, plate, 0)
             return replace(left, warnings=as_retry(left.warnings))
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         inside = stays.visible(plate)
         if not inside:
             return not_inside(plate)
@@ -168,17 +167,17 @@ class CarRepairs:
         return Exit(plate, misread.gate, MATCHED_WORDS[body.matched], stay_s, dot, warnings)
 
     def _remove(self, command: Remove, now: Now) -> Outcome:
-        plate = key_of(self._shared.replica.state, command.plate)
+        plate = key_of(self._state, command.plate)
         if plate is None:
             return invalid_plate(command.plate)
-        effect = repeated(self._shared.replica.state, command.request, VERB_REMOVE, plate)
+        effect = repeated(self._state, command.request, VERB_REMOVE, plate)
         if isinstance(effect, Failure):
             return effect
         if effect is not None:
             return Change((), (), as_retry(), f"{plate} was removed")
         if command.exit is not None:
             return self._settle(plate, command.exit, command.reason, now)
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         known = stays.stays_of(plate)
         if command.dot is not None:
             causes = [stay_cause(stay) for stay in known if dot_of(stay) == command.dot]
@@ -186,7 +185,7 @@ class CarRepairs:
         dots = open_dots(known)
         if not stays.visible(plate) or not dots:
             return not_inside(plate, command.dot if stays.visible(plate) else None)
-        requests = causes_for_missed_exit(self._shared.replica.state, known)
+        requests = causes_for_missed_exit(self._state, known)
         body = removals.by_operator(plate, command.request, dots, requests, command.reason)
         if len(known) == len(stays.stays_of(plate)):
             hand_counts.note_already_left(self._shared, stays.visible(plate), now)
@@ -198,7 +197,7 @@ class CarRepairs:
 
         A car that entered under this plate after the exit is not affected.
         """
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         unmatched = find_unmatched(stays.requests, dot)
         if unmatched is None:
             shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"

@@ -63,6 +63,7 @@ class PassageRecording:
         self, shared: NodeContext, recording: Recording, waiting_cars: WaitingCars
     ) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._recording = recording
         self._waiting_cars = waiting_cars
 
@@ -80,7 +81,7 @@ class PassageRecording:
         if isinstance(outcome, Exit) and (reading := self._partner_read(text, key)):
             warnings += (same_holder(reading, key),)
         else:
-            warnings += near_match_warnings(shared.replica.state, text, key, command.request)
+            warnings += near_match_warnings(self._state, text, key, command.request)
         warnings += likeness_warnings(shared, text, key, outcome.gate if is_new else None, now)
         return outcome if warnings == outcome.warnings else replace(outcome, warnings=warnings)
 
@@ -124,16 +125,14 @@ class PassageRecording:
         message = PassageMessage(
             command.passage, command.request, plate, command.gate, is_entry, read_ms
         )
-        return passages.place(self._shared.replica.state, message)
+        return passages.place(self._state, message)
 
     def _key(self, command: Reading) -> str | None:
-        key = readable_key(self._shared.replica.state, command.plate)
+        key = readable_key(self._state, command.plate)
         is_entry = isinstance(command, Track)
         if key is None:
-            return completed_key(
-                self._shared.replica.state, command.plate, command.request, is_entry=is_entry
-            )
-        return counted_key(self._shared.replica.state, key, command.request, is_entry=is_entry)
+            return completed_key(self._state, command.plate, command.request, is_entry=is_entry)
+        return counted_key(self._state, key, command.request, is_entry=is_entry)
 
     def _read_ms(self, command: Reading, now: Now) -> int:
         late_ms = backdating_ms(self._shared, command, now)
@@ -159,14 +158,14 @@ class PassageRecording:
         assert plate is not None
         assert stay is not None
         warnings: tuple[str, ...] = (WARNING_READ_AGAIN, WARNING_CORRECTED)
-        if self._shared.replica.state.stays.visible(plate):
+        if self._state.stays.visible(plate):
             warnings += (WARNING_MISSED_EXIT,)
         dot = self._waiting_cars.correct(stay, plate, command.plate, now)
         return Entry(plate, stay.gate, dot, stay_since_ms(stay), warnings)
 
     def _unchanged(self, command: Track | RecordExit, placed: Placed) -> Outcome:
         """The response that describes the passage as it is."""
-        leg, warnings = placed.leg, kept_warnings(self._shared.replica.state, placed)
+        leg, warnings = placed.leg, kept_warnings(self._state, placed)
         assert leg is not None
         record, dot = leg.record, leg.dot
         if isinstance(command, Track):
@@ -182,9 +181,7 @@ class PassageRecording:
         shared = self._shared
         placed = self._place(command, now)
         plate = self._key(command)
-        retried = repeated_reading(
-            shared.replica.state, command.request, VERB_REREAD, plate or UNREADABLE
-        )
+        retried = repeated_reading(self._state, command.request, VERB_REREAD, plate or UNREADABLE)
         if isinstance(placed, Failure):
             return placed
         if placed is None and retried is not None:
@@ -213,7 +210,7 @@ class PassageRecording:
         self, command: BackOut, plate: str | None, now: Now
     ) -> Stay | Tombstone | None:
         """The gate's latest entry or exit of this plate or a look-alike."""
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         read_ms = self._read_ms(command, now)
         age_ms = self._shared.event_time_ms(now) - read_ms
         read = Now(now.mono_ms - age_ms, now.wall_ms - age_ms)

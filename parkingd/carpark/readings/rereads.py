@@ -95,6 +95,7 @@ class Rereads:
         """Begin without readings. The callbacks are the methods of `Readiness` with the same
         names; `Parking` adds one case to the last."""
         self._shared = shared
+        self._state = shared.replica.state
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
         self._may_miss_cars = may_miss_cars
@@ -164,7 +165,7 @@ class Rereads:
         an upper limit of the window."""
         if known is None or known.gate != gate:
             return False
-        reread_ms = self._shared.replica.state.metadata.reread_ms
+        reread_ms = self._state.metadata.reread_ms
         if self._may_lack_events():
             reread_ms = min(reread_ms, PARTITION_WINDOW_MS)
         reread_ms = reread_ms if ms is None else min(reread_ms, ms)
@@ -256,7 +257,7 @@ class Rereads:
         if read_ms is None or now.mono_ms - read_ms > SIMULTANEOUS_MS or not self._may_mint(now):
             return
         shared = self._shared
-        stays = shared.replica.state.stays
+        stays = self._state.stays
         inside = [stay for stay in stays.visible(body.plate) if stay.gate == body.gate]
         latest = max(inside, key=lambda stay: (stay.time, *dot_of(stay)), default=None)
         if latest is None or latest.origin != shared.replica_id:
@@ -276,7 +277,7 @@ class Rereads:
         similar = {other: None for other in before if plate_distance(plate, other)}
         if not similar:  # The common case.
             return ()
-        state = self._shared.replica.state
+        state = self._state
         return tuple(
             other
             for other in similar

@@ -44,6 +44,7 @@ class WaitingCars:
 
     def __init__(self, shared: NodeContext, rereads: Rereads) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._rereads = rereads
 
     def entry(
@@ -51,7 +52,7 @@ class WaitingCars:
     ) -> Stay | None:
         """The stay of the car that this reading shows again; None if the car is new. ``waits``: the
         car was read at a barrier, where it waits."""
-        stays, rereads = self._shared.replica.state.stays, self._rereads
+        stays, rereads = self._state.stays, self._rereads
         named_stays = stays.visible(earlier.key) if earlier.key else ()
         for named in named_stays:
             is_other = stays.visible(plate) or self._are_distinct(plate, earlier.key, read)
@@ -75,7 +76,7 @@ class WaitingCars:
     def _are_distinct(self, plate: str, other: str, now: Now) -> bool:
         """Whether the list of known plates shows that these are two cars: it denies ``plate``, or
         both plates have an entry in effect."""
-        state = self._shared.replica.state
+        state = self._state
         now_ms = self._shared.event_time_ms(now)
         rights = state.rights_of(plate, now_ms)
         return rights.is_blocked or bool(
@@ -87,7 +88,7 @@ class WaitingCars:
         unreadable, or the second is a known plate."""
         if plate == stay.plate or is_unreadable(plate):
             return False
-        rights = self._shared.replica.state.rights_of(plate, self._shared.event_time_ms(now))
+        rights = self._state.rights_of(plate, self._shared.event_time_ms(now))
         return is_unreadable(stay.plate) or rights.in_effect is not None
 
     def read_again(
@@ -114,12 +115,12 @@ class WaitingCars:
         if earlier.key:
             # The car's earlier reading may have been a second one, after that of its partner.
             key = other if other and self._are_partners(earlier.key, other, read) else earlier.key
-            named = legs.latest_record(self._shared.replica.state.stays, key)
+            named = legs.latest_record(self._state.stays, key)
             if named is not None and not isinstance(named, Stay) and named.gate == gate:
                 return named
         if other is None or other == plate or not self._may_be_one_exit(plate, other, read):
             return None
-        tombstone = legs.latest_record(self._shared.replica.state.stays, other)
+        tombstone = legs.latest_record(self._state.stays, other)
         if tombstone is None or isinstance(tombstone, Stay) or is_unreadable(plate):
             return None
         return tombstone if self._rereads.is_duplicate(tombstone, gate, read, came=False) else None
@@ -128,7 +129,7 @@ class WaitingCars:
         return folded(other) == folded(plate) or self._are_partners(plate, other, now)
 
     def _are_partners(self, plate: str, other: str, now: Now) -> bool:
-        state = self._shared.replica.state
+        state = self._state
         return stand_ins.are_partners(state, plate, other, self._shared.event_time_ms(now))
 
     def spellings(self, plate: str | None, gate: int, read: Now) -> list[str]:

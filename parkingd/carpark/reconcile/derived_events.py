@@ -55,6 +55,7 @@ class DerivedEvents:
         may_lack_events: Callable[[], bool],
     ) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._consensus = consensus
         self._may_mint = may_mint
         self._may_lack_events = may_lack_events
@@ -64,7 +65,7 @@ class DerivedEvents:
     def tick(self, now: Now) -> None:
         """Write the events that are due. Call this once a second."""
         shared = self._shared
-        state = shared.replica.state
+        state = self._state
         if not shared.has_lot or not (
             is_fullness_polled(state)
             or state.metadata.rule(COUNT) == LIKELY
@@ -84,7 +85,7 @@ class DerivedEvents:
             self._write(now)
 
     def _changes(self, now: Now) -> list[Setting | Removal]:
-        shared, metadata = self._shared, self._shared.replica.state.metadata
+        shared, metadata = self._shared, self._state.metadata
         if any(it.replica <= shared.replica_id for it in shared.peers_in_lot()):
             return []
         changes = self._occupancy_changes(now)
@@ -97,7 +98,7 @@ class DerivedEvents:
     def _migration(self, now: Now) -> list[Setting]:
         shared = self._shared
         is_cut_off = self._may_lack_events() and not shared.peers_in_lot()
-        return migration(shared.replica.state, shared.event_time_ms(now), is_cut_off=is_cut_off)
+        return migration(self._state, shared.event_time_ms(now), is_cut_off=is_cut_off)
 
     def _has_heard_members(self, now: Now) -> bool:
         """Whether this node has the events of all members, or of those that it can reach. A node
@@ -108,7 +109,7 @@ class DerivedEvents:
         return has_waited and all(it.is_synced_since(0) for it in self._shared.peers_in_lot())
 
     def _occupancy_changes(self, now: Now) -> list[Setting | Removal]:
-        state = self._shared.replica.state
+        state = self._state
         floor = state.metadata.hand_count.floor(state.recorded)
         changes: list[Setting | Removal] = [] if floor is None else [floor]
         if state.metadata.has_groups:
@@ -126,7 +127,7 @@ class DerivedEvents:
     def _removals(self, now: Now) -> Iterator[Removal]:
         """The removals of the stays whose cars have been presumed gone for longer than the
         retention time of the journal."""
-        shared, state = self._shared, self._shared.replica.state
+        shared, state = self._shared, self._state
         before = from_ms(max(0, shared.clock.expiry_time_ms(now) - shared.settings.journal_ms))
         if before >= _counting_since(state.metadata):
             for visit in islice(state.count.gone_before(before), REMOVALS_MAX):

@@ -42,6 +42,7 @@ class LateStandIns:
         self, shared: NodeContext, consensus: Consensus, may_mint: Callable[[Now], bool]
     ) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._consensus = consensus
         self._may_mint = may_mint
         self._due: dict[str, HybridTime] | None = {}
@@ -58,7 +59,7 @@ class LateStandIns:
 
     def on_events(self, events: Events, now: Now) -> None:
         """Note the unmatched exits and the late entries among these events of any node."""
-        state = self._shared.replica.state
+        state = self._state
         if self._due is None or not state.plate_list.tag_holders:
             return
         late = from_ms(max(0, self._shared.event_time_ms(now) - LATE_MS))
@@ -80,7 +81,7 @@ class LateStandIns:
         shared = self._shared
         if self._is_submitted or not self._may_mint(now) or self._consensus.refusal() is not None:
             return
-        if self._due != {} and shared.replica.state.plate_list.tag_holders:
+        if self._due != {} and self._state.plate_list.tag_holders:
             self._unchecked |= self._due_exits(now)
         self._due = {}
         if self._unchecked and shared.is_strong:
@@ -93,7 +94,7 @@ class LateStandIns:
             self._settle(now)
 
     def _due_exits(self, now: Now) -> set[bytes]:
-        state, due = self._shared.replica.state, self._due
+        state, due = self._state, self._due
         return {
             request
             for request, effect in self._unmatched(now).items()
@@ -103,12 +104,12 @@ class LateStandIns:
 
     def _unmatched(self, now: Now) -> dict[bytes, RequestEffect]:
         after = from_ms(max(0, self._shared.event_time_ms(now) - REQUEST_MEMORY_MS))
-        return unmatched_requests(self._shared.replica.state.stays, after)
+        return unmatched_requests(self._state.stays, after)
 
     def _settle(self, now: Now) -> None:
         """Check the earliest unchecked exits, and settle those that have a stand-in."""
         shared, exits = self._shared, self._unmatched(now)
-        state, now_ms = shared.replica.state, shared.event_time_ms(now)
+        state, now_ms = self._state, shared.event_time_ms(now)
         checked = self._unchecked - exits.keys()
         in_order = sorted(self._unchecked - checked, key=lambda it: (exits[it].time, it))
         for request in in_order[:CHECKS_MAX]:

@@ -70,13 +70,14 @@ class ReplicaIdCheck:
 
     def __init__(self, shared: NodeContext) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._abandoned = shared.replica.cells.register(META_ABANDONED_ID)
         clean_stop = shared.replica.cells.register(META_CLEAN_STOP, Urgency.STARTS_BATCH)
         self._given_up: str | None = None
         """Why the id was abandoned. It is replaced as soon as all its events are on disk."""
         self._superseded_ms: int | None = None
         """Since when a later join has had this name, while no conflict was known."""
-        metadata = shared.replica.state.metadata
+        metadata = self._state.metadata
         others = {
             join.name
             for replica, join in metadata.names.items()
@@ -95,7 +96,7 @@ class ReplicaIdCheck:
         shared.replica.on_id_checked(is_confirmed=not self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq)
         """A reachable node that the disk does not name may know later events of this id."""
-        self._known_ids = frozenset(shared.replica.state.context.vector)
+        self._known_ids = frozenset(self._state.context.vector)
         self._stable_seq = shared.replica.own_seq
         """The seq of this id that a member must hold at least, in order to confirm the id."""
         head = shared.replica_id, shared.replica.own_seq
@@ -180,7 +181,7 @@ class ReplicaIdCheck:
         shared = self._shared
         if shared.own_name.is_yielding:
             return False
-        if shared.replica.state.metadata.is_superseded(shared.replica_id):
+        if self._state.metadata.is_superseded(shared.replica_id):
             self._replace_superseded(now)
         if shared.id_deferral.is_active:
             self._limit_deferral(now)

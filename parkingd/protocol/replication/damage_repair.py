@@ -37,6 +37,7 @@ class DamageRepair:
     def __init__(self, shared: NodeContext, snapshots: SnapshotReceiver, replay: LogReplay) -> None:
         self._replay = replay
         self._shared = shared
+        self._state = shared.replica.state
         self._snapshots = snapshots
         self._repair: Receiving | None = None
         self._due_ms = 0
@@ -48,12 +49,12 @@ class DamageRepair:
         self._refused: set[str] = set()
         self._added: set[str] = set()
         """Incomplete members whose records this node has added to its own."""
-        metadata = shared.replica.state.metadata
+        metadata = self._state.metadata
         self._knows_members = metadata.founding() is not None
         """Whether the list of members has survived the damage. If not, any node may be a donor."""
         self._names = {join.name for join in metadata.names.values()} - {shared.settings.name}
         self._has_lost_all = WarningKind.DATABASE_DAMAGED in shared.warnings.by_kind and (
-            not shared.replica.state.context.replicas()
+            not self._state.context.replicas()
         )
         """Nothing was readable, so this node joins like a new one, if it finds a member."""
         self._is_lost = shared.replica.was_lost
@@ -96,7 +97,7 @@ class DamageRepair:
         shared = self._shared
         if not self._knows_members:
             return {member.name for member in shared.members.all()} - self._copies
-        metadata = shared.replica.state.metadata
+        metadata = self._state.metadata
         active = {j.name for each, j in metadata.names.items() if each not in metadata.released}
         return active & self._names - self._copies
 
@@ -176,7 +177,7 @@ class DamageRepair:
         """Handle the end of a snapshot transfer from this member. The member is None if the
         transfer was aborted."""
         repair, self._repair = self._repair, None
-        founding = self._shared.replica.state.metadata.founding_dot()
+        founding = self._state.metadata.founding_dot()
         if member is None or repair is None or repair.header is None or founding is None:
             return
         if repair.repair is Repair.BOTH_DAMAGED:

@@ -30,12 +30,13 @@ class Decommissioning:
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._may_mint = may_mint
 
     def forget(self, name: str, now: Now) -> Decommissioned | Failure:
         """Run `members forget`. ``name`` is a member's name or one of its replica ids."""
         shared = self._shared
-        state = shared.replica.state
+        state = self._state
         member = shared.members.get(name)
         current = {shared.replica_id, *(m.replica for m in shared.members.alive())}
         # Include the earlier ids of a live name, as after the loss of a disk. Nobody waits for
@@ -78,7 +79,7 @@ class Decommissioning:
             Setting(decommission_key(replica), int(not is_waited_for), None),
             shared.event_time_ms(now),
         )
-        name = shared.replica.state.metadata.name_of(replica)
+        name = self._state.metadata.name_of(replica)
         notice = "member_waited_for" if is_waited_for else "member_forgotten"
         shared.outbox.notice(Level.INFO, notice, member=name, replica=replica_hex(replica))
         return event.origin, event.seq
@@ -87,7 +88,7 @@ class Decommissioning:
         """Recommission this node if it was forgotten and has returned, and decommission ephemeral
         members that died long ago. Call this once a second."""
         shared = self._shared
-        metadata = shared.replica.state.metadata
+        metadata = self._state.metadata
         if metadata.is_forgotten(shared.replica_id) and self._may_mint(now):
             self._set_waited_for(shared.replica_id, True, now)
         limit_ms = now.mono_ms - shared.settings.ephemeral_forget_ms

@@ -104,6 +104,7 @@ class TombstoneCollector:
 
     def __init__(self, shared: NodeContext, may_mint: Callable[[Now], bool]) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._may_mint = may_mint
         self._thinned: dict[ReplicaId, int] = {}
         """By origin: the seq up to which all tombstones are thinned."""
@@ -115,9 +116,9 @@ class TombstoneCollector:
         tombstones.
         Returns the number dropped. Call this once a second."""
         absent_ms = self._note_absences(now)
-        if not self._shared.replica.state.stays.tombstone_count:
+        if not self._state.stays.tombstone_count:
             return 0
-        with self._shared.replica.state.stays.unsaved.collecting_garbage():
+        with self._state.stays.unsaved.collecting_garbage():
             dropped = self._collect(now)
             if absent_ms:
                 dropped += self._drop_unpinned(absent_ms, now)
@@ -137,7 +138,7 @@ class TombstoneCollector:
         return max(replica.absences.since_ms.values(), default=0)
 
     def _drop_unpinned(self, absent_ms: int, now: Now) -> int:
-        shared, stays = self._shared, self._shared.replica.state.stays
+        shared, stays = self._shared, self._state.stays
         before_ms = _expired_before_ms(shared, now)
         latest = latest_of(shared.clock.cluster_time_ms(now))
         count, left = stays.tombstone_count, SLICE_MAX
@@ -161,7 +162,7 @@ class TombstoneCollector:
 
     def _collect(self, now: Now) -> int:
         shared = self._shared
-        state = shared.replica.state
+        state = self._state
         expiry_time_ms = shared.clock.expiry_time_ms(now)
         self._thin(expiry_time_ms - THIN_MS, now)
         excess = state.stays.tombstone_count - TOMBSTONES_MAX
@@ -188,13 +189,13 @@ class TombstoneCollector:
     def _hides_nothing(self, tombstone: Tombstone, before_ms: int, now: Now) -> bool:
         """Whether this tombstone no longer hides any stay. Stays that it still hides are removed
         first, if it is this node's turn to do so."""
-        hidden = hidden_by(self._shared.replica.state.stays, tombstone)
+        hidden = hidden_by(self._state.stays, tombstone)
         return not hidden or self._close(
             hidden, before_ms - physical_ms(tombstone_time(tombstone)), now
         )
 
     def _thin(self, before_ms: int, now: Now) -> None:
-        state = self._shared.replica.state
+        state = self._state
         due = [each for each in state.context.replicas() if self._is_due(each, before_ms)]
         if not due:
             return  # The usual case: every unthinned tombstone is less than a day old.
@@ -214,7 +215,7 @@ class TombstoneCollector:
         """Whether this origin's oldest tombstone that still has its request ids is old enough to
         lose them."""
         after = self._thinned.get(origin, 0)
-        first = tombstones_of_origin(self._shared.replica.state.stays, origin, after, SEQ_MAX, 1)
+        first = tombstones_of_origin(self._state.stays, origin, after, SEQ_MAX, 1)
         return bool(first) and physical_ms(tombstone_time(first[0])) <= before_ms
 
     def _try_thin(self, tombstone: Tombstone, overdue_ms: int, now: Now) -> bool:
@@ -223,7 +224,7 @@ class TombstoneCollector:
         thin = thinned(tombstone)
         if is_of_removal(tombstone) or tombstone == thin:
             return True
-        stays = self._shared.replica.state.stays
+        stays = self._state.stays
         by_time = hidden_by(stays, thin)
         hidden = {
             plate: rest

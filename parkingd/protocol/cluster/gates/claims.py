@@ -48,6 +48,7 @@ class Claims:
 
     def __init__(self, shared: NodeContext, failure_detector: FailureDetector) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._failure_detector = failure_detector
         self.unseen = UnseenClaims(self.greatest, self.up)
         self.disputes = Disputes(shared)
@@ -85,7 +86,7 @@ class Claims:
     @property
     def count(self) -> int:
         """The number of gates in the lot, which are numbered from 1; 0 without a lot."""
-        return self._shared.replica.state.metadata.gates
+        return self._state.metadata.gates
 
     def gates(self) -> range:
         """The numbers of all gates."""
@@ -93,7 +94,7 @@ class Claims:
 
     def greatest(self, gate: int) -> Claim | None:
         """The greatest claim to this gate; None if no node has ever claimed it."""
-        return self._shared.replica.state.metadata.claim(gate)
+        return self._state.metadata.claim(gate)
 
     def is_own(self, claim: Claim) -> bool:
         """Whether the current incarnation of this node made the claim."""
@@ -103,7 +104,7 @@ class Claims:
     def owned(self) -> list[tuple[Dot, Claim]]:
         """(dot, claim) of the gates that this node owns, by gate. Gates with a greater claim that
         has not arrived yet are left out."""
-        metadata = self._shared.replica.state.metadata
+        metadata = self._state.metadata
         key = (metadata, metadata.gates, metadata.claims_changed)
         cached_key, owned = self._owned
         if cached_key != key:
@@ -232,7 +233,7 @@ class Claims:
         """(old claim, new claim) of each gate whose greatest claim changed since the last call."""
         self._notice_count()
         changes: list[tuple[Claim | None, Claim]] = []
-        known, greatest = self._known.get, self._shared.replica.state.metadata.claim
+        known, greatest = self._known.get, self._state.metadata.claim
         for gate in self.gates():
             before = known(gate)
             claim = greatest(gate)
@@ -246,7 +247,7 @@ class Claims:
                 self._note_new_owner(before, claim, now)
             if gate in self._unnamed and self._unnamed[gate].fence != fence_of(claim):
                 del self._unnamed[gate]
-        for claim in self._shared.replica.state.metadata.claims_to_removed_gates():
+        for claim in self._state.metadata.claims_to_removed_gates():
             if claim is not known(claim.gate):  # Its age matters when the gate returns.
                 self._known[claim.gate], self._known_ms[claim.gate] = claim, now.mono_ms
                 self._note(claim)
@@ -255,7 +256,7 @@ class Claims:
     def _notice_count(self) -> None:
         """Handle a new number of gates. No heartbeat names a removed gate, but its claim is valid
         again when the gate returns."""
-        if (count := self._shared.replica.state.metadata.gates) != self._known_count:
+        if (count := self._state.metadata.gates) != self._known_count:
             self._known_count = count
             self._changes += 1
             self._unnamed = {gate: it for gate, it in self._unnamed.items() if gate <= count}

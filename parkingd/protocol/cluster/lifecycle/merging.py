@@ -254,6 +254,7 @@ class LotMerge:
 
     def __init__(self, shared: NodeContext, may_write: Callable[[Now], bool]) -> None:
         self._shared = shared
+        self._state = shared.replica.state
         self._may_write = may_write
         self._before: PreMergeState | None = None
         """The lot as it was before a merge; None unless another lot or an unknown replica appeared
@@ -266,7 +267,7 @@ class LotMerge:
 
     def on_hello(self, sender: Sender, hello: Hello, now: Now) -> None:
         """Handle a hello. Must be called before any event from its sender is applied."""
-        state = self._shared.replica.state
+        state = self._state
         if hello.founded and not self._shared.has_lot:
             self._first_lot = self._first_lot or hello.lot
             if hello.lot != self._first_lot:
@@ -299,7 +300,7 @@ class LotMerge:
         """
         assert isinstance(event.body, Setting)
         before = self._recent(now)
-        metadata = self._shared.replica.state.metadata
+        metadata = self._state.metadata
         if before is None or not before.is_own(event.origin):
             return
         key = event.body.key
@@ -325,7 +326,7 @@ class LotMerge:
         if self._is_postponed:
             return
         before.weigh()
-        for keys in defended_keys(self._shared.replica.state.metadata):
+        for keys in defended_keys(self._state.metadata):
             self._reconcile_keys(before, keys, now)
 
     def tick(self, now: Now) -> None:
@@ -341,13 +342,13 @@ class LotMerge:
         if before is None or now.mono_ms - before.since_ms >= SETTLE_MS_MAX:
             settling.end()
             return
-        context = self._shared.replica.state.context
+        context = self._state.context
         new = before.new_replicas.items()
         has_all_events = all(context.upto(it) >= of.events.upto(it) for it, of in new)
         settling.advance(now.mono_ms, has_all_events=has_all_events)
 
     def _reconcile_keys(self, before: PreMergeState, keys: Keys, now: Now) -> None:
-        state = self._shared.replica.state
+        state = self._state
         own = before.proposal(keys)
         current = register_state(state.metadata, keys)
         if current.dot is None or before.context.contains(*current.dot):
