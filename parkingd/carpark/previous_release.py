@@ -252,11 +252,12 @@ _SENTENCES: Final = {
     other_plates.VISITOR_OF_PERMIT: f"{_PERMIT}; admitted as a visitor",
     other_plates.PERMIT_IN_USE: _PERMIT,
 }
-"""How the sentence of each code begins. The first match counts."""
+"""The opening words of the sentence for each code. The first match counts."""
 
 
 def with_code(sentence: str) -> str:
-    """The sentence, with its code if it names another car's plate."""
+    """Attach the code to a sentence that names another car's plate. Other sentences stay
+    unchanged."""
     for code, pattern in _SENTENCES.items():
         if sentence and (found := re.match(pattern, sentence)):
             return Coded(sentence, code, **found.groupdict())

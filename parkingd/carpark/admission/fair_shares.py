@@ -31,7 +31,8 @@ from parkingd.protocol.wire.messages import Shares
 META_KEPT_SPACES: Final = "kept_spaces"
 """The spaces that are reserved for unreachable members."""
 META_AWAITS_SHARE: Final = "awaits_share"
-"""Not empty while a new node has met only members without a share."""
+"""The key of a saved value that is not empty while a new node has met only members without a
+share."""
 
 EXCHANGE_MS: Final = 500
 """Interval between exchange requests to a member that is reachable again. Its share stays reserved
@@ -69,12 +70,13 @@ class FairShares:
         self._shares: dict[str, int] = {}
         """Reachable member -> the share to reserve if it fell silent now."""
         self._divisions: dict[str, Division] = {}
-        """Member -> how it divides the free spaces, for each member that may still take a part of
-        the spaces that this side frees."""
+        """For each member that may still take a part of the spaces that this side frees: how it
+        divides the free spaces."""
         self._waiting_ms: dict[str, int] = {}
         """Member with a reservation -> since when its release has been waiting for exchanges."""
         self._missed: dict[str, Dot] = {}
-        """Member that was late to acknowledge -> the local event that its disk must have."""
+        """For each member that was late to acknowledge: the local event that its disk must have
+        before its share is released."""
         self._exchanged_ms: dict[str, int] = {}
 
     @property

@@ -56,7 +56,8 @@ class Forwarding:
         has_barrier: Callable[[int], bool],
         on_outcome: Callable[[PendingEnter, Decision | Failure, Now], None],
     ) -> None:
-        """``on_outcome`` gets the response to the latest attempt for a client of this node."""
+        """``on_outcome`` is called with the response to the latest attempt for a client of this
+        node."""
         self._shared = shared
         self._state = shared.replica.state
         self._gates = gates

@@ -34,8 +34,9 @@ QUERY_DELAY_MS = 15
 """Delay between two queries to the other owners. A response may have crossed this node's latest
 admission in transit, and the query must then be retried."""
 RESPONSE_MS_MIN = 100
-"""The least time that an owner has to acknowledge an admission once it is on the local disk, and so
-can be replicated. It equals ``owner_ack_ms`` minus a commit of 0.15 s (P13)."""
+"""The minimum time that an owner gets to acknowledge an admission. It counts from when the
+admission is on the local disk, and so can be replicated. It equals ``owner_ack_ms`` minus a commit
+of 0.15 s (P13)."""
 
 
 class LocalAdmission:

@@ -34,8 +34,9 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.lines import Occurrence
 
 TAKEOVER_MS: Final = 2_000
-"""How long the other nodes leave the task to the first. If halved, all write behind a slow disk.
-If doubled, a car that has driven in waits on the screens for two more renewals of the hold."""
+"""How long the other nodes wait for the responsible node to end a wait. If halved, all nodes write
+the event when that node's disk is slow. If doubled, a car that has driven in waits on the screens
+for two more renewals of the hold."""
 ATTEMPT_MS: Final = 1_000
 """Timeout of one attempt to reach the etcd quorum. The next check tries again."""
 

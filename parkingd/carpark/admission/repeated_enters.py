@@ -62,7 +62,7 @@ class RepeatedEnters:
         self._rereads = rereads
         self._waiting_cars = waiting_cars
         self._denied: dict[int, _Denied] = {}
-        """Gate -> its last car, if a rule has denied it."""
+        """For each gate: its last car, if a rule has denied that car."""
 
     def identify(self, car: PendingEnter, now: Now) -> Failure | bool:
         """Find out whether this car is new, or the one that waits at the barrier.

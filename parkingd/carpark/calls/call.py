@@ -22,13 +22,13 @@ class Screened:
 
     new: Approach
     car: Approach | None
-    """The car as the gate remembers it after this reading; None if the reading changes nothing."""
+    """The gate's record of the car after this reading; None if the reading changes nothing."""
     before: Approach | None
-    """The car that the gate remembered under this text before the reading."""
+    """The gate's record of the car with this plate text before the reading."""
     camera: str
     is_unreadable: bool
     shut: str
-    """The warning that says why the reading gets no pulse; empty: it may get one."""
+    """The warning that says why the reading gets no pulse; empty if it may get one."""
     has_opened: bool
     """Whether the barrier had already opened for this car when the reading arrived."""
     counted_as: str = ""
@@ -58,12 +58,12 @@ class AwaitedOpening:
     deadline_ms: int
     """Until when the response waits for the relay. A late reading does not extend it."""
     was_recorded: bool
-    """This node had a record of the id when the request arrived."""
+    """Whether this node already had a record of the request id when the request arrived."""
     is_reading: bool
     """Whether the request is an `enter` or an `exit`. Otherwise it is the command of a person, who
     sees its result."""
     is_live: bool
-    """The request has reached this node in time for a pulse."""
+    """Whether the request has reached this node in time for a pulse."""
     is_decided: bool = False
     """Whether a decision that opens the barrier has been noted. If not, the response is examined
     instead."""

@@ -50,7 +50,8 @@ NOT_OWNER: Final = Failure("not_owner", "")
 """The answer of a node that may not decide a forwarded request. It never reaches a client."""
 
 ITEMS_MAX: Final = 64
-"""The longest tuple. One event ends at most so many stays, and warnings are far fewer."""
+"""The maximum length of a tuple. One event ends at most this many stays, and there are far fewer
+warnings."""
 
 
 def pack_command(command: LaneCommand, sent_ms: int) -> bytes:

@@ -17,12 +17,13 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.layout import shortened
 
 REWRITE_MS: Final = 10_000
-"""A node mints one register at most this often, even while another node keeps contradicting it."""
+"""The minimum interval between two writes of one register by this node, even while another node
+keeps overwriting it."""
 
 
 @lru_cache(maxsize=4_096)
 def tag(text: str, length: int) -> str:
-    """A short hash of capital letters and digits."""
+    """Hash the text to a short tag of capital letters and digits."""
     return b32encode(blake2b(text.encode(errors="replace")).digest())[:length].decode()
 
 

@@ -26,7 +26,7 @@ from parkingd.protocol.wire.reports import CameraState, Quality
 MISSED_HEARTBEATS: Final = 3
 
 SAME_MESSAGE_MS: Final = 2_000
-"""Contacts with two nodes within this time may be one message that was posted to both."""
+"""Two nodes that hear a camera within this time may have got the same message, posted to both."""
 
 INTERVAL_TOLERANCE: Final = 1.5
 """The stored interval is replaced when the measured one differs by more than this factor."""

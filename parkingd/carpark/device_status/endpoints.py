@@ -126,7 +126,8 @@ class Endpoints:
         return gate_subject("output", gate, self._state.metadata)
 
     def keep_only(self, attached: Collection[str], now: Now) -> None:
-        """Withdraw the reports about endpoints that are neither in the settings nor attached."""
+        """Withdraw this node's reports about the endpoints that are neither in the settings nor
+        ``attached``."""
         if self._slots:
             names = {it.name for it in self._state.metadata.devices.endpoints()}
             for name in [it for it in self._slots if it not in names and it not in attached]:
@@ -185,7 +186,8 @@ class Endpoints:
         return {name: warning for name, warning, is_total in self._failures(now) if is_total}
 
     def _failures(self, now: Now) -> Iterator[tuple[str, NodeWarning, bool]]:
-        """Each failing endpoint, its warning, and whether it fails at every running node."""
+        """Yield each failing endpoint with its warning, and whether it fails at every running
+        node."""
         reports = self._exchange.reports(EndpointState, only_running=True)
         for name, by_node in sorted(by_device(reports).items()):
             states = {node: by_node[node].state for node in sorted(by_node)}

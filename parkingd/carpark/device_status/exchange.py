@@ -35,14 +35,14 @@ from parkingd.protocol.wire.reports import (
 )
 
 GRACE_MS: Final = 5_000
-"""The time that reports need to arrive, also after a pause or a partition."""
+"""The time that reports need to reach the members, even after a pause or a partition."""
 
 SENT_MAX: Final = 64
 """The maximum number of reports that one member is sent in a second: at most 200 KB."""
 
 
 class NodeReport[StateT: State](NamedTuple):
-    """The content of one report of one node."""
+    """The content of one node's report about one device."""
 
     node: str
     state: StateT
@@ -200,7 +200,7 @@ class ReportExchange:
             del slot[stored.report.incarnation]
 
     def tick(self, now: Now) -> None:
-        """Send the members what they lack."""
+        """Send each member the reports that it has not acknowledged."""
         if not self._slots:
             return
         shared = self._shared

@@ -29,7 +29,7 @@ from parkingd.protocol.wire.reports import (
 HOLDER, STANDBY, UNABLE = "holder", "standby", "unable"
 
 ASKED_MS: Final = 10_000
-"""keepalived asks each second. After this long without a request, it counts as stopped."""
+"""keepalived checks the node each second. After this long without a check, it counts as stopped."""
 AFTER_ISOLATION_MS: Final = 60_000
 """For how long after the end of `isolate` a node still reports the isolation. This is longer than
 the penalty for flapping."""
@@ -44,7 +44,7 @@ _HANDICAPS: Final = frozenset(
     {it for it in WarningKind if it.severity is Severity.CRITICAL}
     | {WarningKind.DISK_ALMOST_FULL, WarningKind.DEVICE_UNUSABLE, WarningKind.FEW_DESCRIPTORS}
 )
-"""A node with one of these warnings may be unable to serve alone."""
+"""The warnings that mean that a node may be unable to serve the lanes alone."""
 
 
 class Machines:
@@ -60,7 +60,7 @@ class Machines:
         self._rounds: deque[Mapping[str, bool]] = deque(maxlen=PROBES_FAILED_MIN)
         """The results of the latest rounds of probes: node -> whether its port has answered."""
         self._failures: dict[str, int] = {}
-        """Running node -> the number of failed probes in a row."""
+        """For each running node: the number of probes of its port that have failed in a row."""
 
     @property
     def address(self) -> str:
@@ -193,7 +193,8 @@ class Machines:
         return self.address != NO_ADDRESS and self.checked is not None and not self.checked.has_link
 
     def answers(self, node: str) -> bool:
-        """Whether that node has answered a recent probe. An absent node may still serve."""
+        """Whether that node has answered a recent probe. A node that is absent from the cluster may
+        still serve cameras."""
         return any(it.get(node) for it in self._rounds)
 
 
@@ -204,7 +205,7 @@ def port_subject(node: str) -> str:
 
 
 def with_role(machines: Mapping[str, MachineReport], *roles: str) -> list[str]:
-    """The nodes that have one of these roles."""
+    """The names of the nodes that have one of these roles for the shared address."""
     return [node for node, machine in machines.items() if machine.role in roles]
 
 
@@ -214,7 +215,7 @@ def count_machines(machines: Mapping[str, MachineReport], nodes: Iterable[str]) 
 
 
 def _nearest(hosts: Iterable[str], address: str) -> str:
-    """The host that has the most leading bytes in common with the IPv4 address."""
+    """Choose the host whose address shares the most leading bytes with this IPv4 address."""
 
     def matches(host: str) -> list[bool]:
         return [a == b for a, b in zip(host.split("."), address.split("."), strict=False)]

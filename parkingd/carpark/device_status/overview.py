@@ -93,7 +93,8 @@ class DeviceOverview:
         yield from self._endpoints.warnings(now)
 
     def outages(self, now: Now) -> dict[str, NodeWarning]:
-        """The devices that work at no node, by their place in the file, each with its warning."""
+        """The devices that work at no node, each with its warning. The key is the device's place in
+        the file of devices."""
         outages = self._endpoints.outages(now)
         for reports in self._by_camera():
             if warning := next(self._cameras.outages(reports, now), None):

@@ -39,7 +39,8 @@ class CameraRoutes:
         self._machines, self._faults = machines, faults
 
     def port_risks(self, running: Mapping[str, MachineReport], time_ms: int) -> Iterator[Risk]:
-        """The ports for cameras that no other machine has reached. ``time_ms``: cluster time."""
+        """The risks from camera ports that no other machine has reached. ``time_ms``: the cluster
+        time."""
         ports = self._machines.camera_ports()
         for node, machine in running.items():
             subject = port_subject(node)
@@ -81,7 +82,7 @@ class CameraRoutes:
     def camera_risks(
         self, running: Mapping[str, MachineReport], now: Now, *, are_all_ready: bool
     ) -> Iterator[Risk]:
-        """The cameras that depend on one machine, or that reach no running one."""
+        """The risks from cameras that depend on one machine, or that reach no running one."""
         all_reports = self._exchange.reports(CameraState)
         reports = by_device(it for it in all_reports if not self._shared.is_observer(it.node))
         replicated = self._shared.replica.state.metadata.devices.cameras

@@ -34,7 +34,8 @@ _REASONS: Final = {
 """The text for each value of the warning's field ``cause``."""
 
 _UNCONFIRMED: Final = "unconfirmed"
-"""The relay takes commands and does not respond, so nobody knows whether the barrier opens."""
+"""The cause for a relay that accepts commands but does not respond, so that nobody knows whether
+the barrier opens."""
 _EFFECTS: Final = {
     ALL: "no car gets through",
     _UNCONFIRMED: "cars may be waiting at",
@@ -92,7 +93,8 @@ class LaneCheck:
         self._places = self._camera_places()
 
     def _camera_places(self) -> dict[int, dict[str, CameraPlace]]:
-        """The cameras by gate and name, with those in the file of a node."""
+        """The cameras by gate and name, including those that are configured in a node's own
+        file."""
         places = {name: CameraPlace.of(table) for name, table in self._devices.cameras.items()}
         for name, by_node in self._cameras.items():
             for state in (it.state for it in by_node.values()):
@@ -158,7 +160,7 @@ class LaneCheck:
         return obstacle.cause == "barrier" or not self._has_unread_car(gate)
 
     def _has_unread_car(self, gate: int) -> bool:
-        """Whether a loop of this lane has lately seen a car, and no other reader has seen one."""
+        """Whether a loop of this lane has lately detected a car that no other reader has seen."""
         since_ms = self._shared.clock.cluster_time_ms(self._now) - LOOP_CAR_MS
         readers = set()
         for name, place in self._places.get(gate, {}).items():

@@ -22,11 +22,11 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE
 
 SETTLE_MS: Final = 15_000
-"""How long a mistake must last before it becomes a warning. If halved, a slow start of keepalived
-causes a warning."""
+"""How long a wrong failover setup must last before it becomes a warning. If halved, a slow start of
+keepalived causes a warning."""
 
 OUT_OF_SIGHT: Final = Verdict(UNKNOWN, "this observer hears no node that serves gates")
-"""The answer about a failover while `SiteHealth.is_out_of_sight`."""
+"""The verdict about failover that a node gives while `SiteHealth.is_out_of_sight` holds."""
 
 
 class Assessment(NamedTuple):
@@ -57,7 +57,7 @@ class SiteHealth:
         self._since_ms: dict[object, int] = {}
 
     def roles(self, now: Now) -> tuple[tuple[str, str], ...]:
-        """Each member with its role for the shared address, if one is set."""
+        """The role of each member for the shared address, if such an address is set."""
         if self._machines.address == NO_ADDRESS:
             return ()
         known = {node: it.role for node, it in self._machines.running().items() if it.is_ready}

@@ -21,17 +21,17 @@ class _Announcement:
     camera: str
     car: Approach
     is_matched: bool = False
-    """Whether this node has had its copy of the message."""
+    """Whether this node's own copy of the message has arrived."""
 
 
 class Announcements:
-    """The request ids under which nodes have performed recent messages."""
+    """Remembers the request ids under which nodes have performed recent messages."""
 
     def __init__(self) -> None:
         self._by_id: dict[bytes, _Announcement] = {}
 
     def note(self, camera: str, car: Approach, *, is_own: bool = False) -> None:
-        """Remember a car's first reading, or its decision."""
+        """Remember the announcement of a car's first reading, or of its decision."""
         known = self._by_id.setdefault(car.id, _Announcement(camera, car))
         known.is_matched |= is_own
         if known.car.text == car.text and (car.is_recorded or car.denial):

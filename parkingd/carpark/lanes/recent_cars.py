@@ -17,7 +17,7 @@ from typing import Final
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 
 TAGS_MAX: Final = 64
-"""The tags that one barrier remembers: more than the readings of a few seconds have."""
+"""The number of tags that one barrier remembers. The readings of a few seconds have fewer."""
 
 
 @dataclass(slots=True, eq=False)

@@ -17,7 +17,7 @@ _WARNINGS_MAX: Final = 32
 _FREE_SLOTS: Final = range(CAMERA_REPORTS_MAX, OFFICE_SLOT)
 WARNING_SLOTS: Final = _FREE_SLOTS[:_WARNINGS_MAX]
 CAR_SLOTS: Final = _FREE_SLOTS[_WARNINGS_MAX:-RECIPIENTS_MAX]
-"""The slots that the arrivals and the waiting drivers share."""
+"""The report numbers that the arrivals and the waiting drivers share."""
 DELIVERY_SLOTS: Final = _FREE_SLOTS[-RECIPIENTS_MAX:]
 
 
@@ -55,7 +55,7 @@ class NotificationGossip[StateT: State]:
         slots.appended += 1
 
     def is_any_full(self) -> bool:
-        """Whether a running node has its maximum number of reports, and so may have left out a
+        """Whether a running node has used all its report numbers, and so may have left out a
         report."""
         counts = Counter(report.node for report in self.read())
         return len(self._slots.numbers) in counts.values()

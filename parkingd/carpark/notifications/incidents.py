@@ -58,7 +58,7 @@ class Alarm(NamedTuple):
 
     report: WarningReport
     entry: LedgerEntry
-    """Its entry in the ledger after the delivery."""
+    """The entry that the ledger gets once the warning is delivered."""
     is_reminder: bool
     keeps_returning: bool
 
@@ -68,7 +68,7 @@ class News:
     """The difference between the active warnings and what one recipient has been told."""
 
     alarms: list[Alarm] = field(default_factory=list)
-    """The worst first."""
+    """The warnings to send, the worst first."""
     repaired: dict[str, LedgerEntry] = field(default_factory=dict)
     corrections: dict[str, LedgerEntry | None] = field(default_factory=dict)
     """The changes of the ledger that need no message."""
@@ -233,7 +233,7 @@ class Incidents:
 
 
 def _delay_ms(warning: NodeWarning) -> int:
-    """How long the fault of this warning must last before it is due."""
+    """How long the fault behind this warning must last before a message is due."""
     if warning.may_be_restart:
         return RESTART_MS
     hides_drivers = warning.kind is WarningKind.LANE_DOWN and warning.values["cause"] == "broker"

@@ -77,8 +77,8 @@ def about_driver(driver: WaitingDriver, label: str | None, metadata: LotMetadata
 
 
 def about_cars(cars: Sequence[tuple[str, str]]) -> MessageTexts:
-    """The message about blocked or marked cars. Each item of ``cars`` has what has happened, and
-    what the list says about the plate."""
+    """Write the message about blocked or marked cars. Each item of ``cars`` says what has happened,
+    and what the list says about the plate."""
     paragraphs = tuple(tuple(filter(None, it)) for it in cars)
     first_headline, _ = cars[0]
     return MessageTexts("info", _title(first_headline, len(cars)), paragraphs)

@@ -30,11 +30,13 @@ NEXT_DAY_MS: Final = range(DAY_MS // 2, 5 * DAY_MS)
 weekend."""
 
 _SAVED: Final = struct.Struct(">qB")
-"""The cluster time of the last daily start, and the number of days in a row."""
+"""The format of the saved value: the cluster time of the last daily start, and the number of days
+in a row."""
 
 
 class PowerCut:
-    """What one node knows about the end of its last process."""
+    """Whether this node's last process was interrupted, and which recipients have yet to be
+    told."""
 
     def __init__(self, shared: NodeContext, now: Now) -> None:
         self._shared = shared

@@ -13,7 +13,7 @@ RESTART_MS: Final = 300_000
 somebody. If doubled, an outside monitor reports a dead camera before the message comes."""
 HIDDEN_DRIVERS_MS: Final = 30_000
 """The time that a broker gets to restart while a lane is busy. No node sees the drivers who come
-meanwhile, so only the warning can call somebody within their first minute."""
+meanwhile, so only this warning can alert somebody within their first minute."""
 QUIET_MS: Final = 20_000
 """A warning that returns within this time has not ended."""
 FLAPS: Final = 3
@@ -32,12 +32,12 @@ class Incident:
     began_ms: int
     """When its fault began, which may be long before the warning."""
     began_alone: bool = False
-    """The node had no member when the episode began."""
+    """Whether the node had no member when the episode began."""
     delay_ms: int = LASTED_MS
     """How long the fault must last to be due."""
     is_due: bool = False
     episodes: int = 0
-    """How often it has been due."""
+    """How many of the warning's episodes have lasted long enough to be due."""
     short_episodes: list[range] = field(default_factory=list)
     """The recent episodes that ended before they were due."""
 

@@ -123,7 +123,7 @@ def _set_camera_defaults(
 
 
 def _loop_advice(metadata: LotMetadata, devices: Devices) -> Iterator[str]:
-    """What the operator must know about the loops among these devices."""
+    """The advice for the operator about the induction loops among these devices."""
     for is_entry in (True, False):
         for gate in devices.loops(is_entry=is_entry):
             if devices.reads_plates(gate, is_entry=is_entry):

@@ -129,7 +129,7 @@ def _holders_warnings(plates: PlateListState, erased: list[str], now_ms: int) ->
 
 
 def _findings(state: LotState, keys: list[str], periods: int, lines: int | None) -> list[str]:
-    """What this node has about the plate with these keys, in words."""
+    """Describe in words what this node has stored about the plate with these keys."""
     found = []
     if periods:
         found.append("its entry in the list of known plates")

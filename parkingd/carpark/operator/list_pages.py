@@ -21,8 +21,8 @@ from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.wire import previous_release
 
 PAGE_ENTRIES: Final = 2_000
-"""A page ends with the plate that reaches this many entries. One page is built per turn of the
-event loop."""
+"""A page is closed after the plate with which it reaches this many entries. One page is built per
+turn of the event loop."""
 
 
 def read_list(state: LotState, command: ReadList, now_ms: int) -> Iterator[PlateList] | Failure:

@@ -45,7 +45,8 @@ class RowImport:
         self._failed: list[RowFailure] = []
         self._expired: list[str] = []
         self._without_hours: dict[str, None] = {}
-        """The warnings about written entries whose days and hours never occur."""
+        """The warnings about written entries whose days and hours never occur within their
+        dates."""
         self.rows: defaultdict[str, list[ListRow]] = defaultdict(list)
         """The rows of each key."""
         for row in rows:

@@ -1,4 +1,5 @@
-"""What an attendant does about a waiting driver. See `context.gate_cars` for who waits."""
+"""The commands with which an attendant deals with a waiting driver. `context.gate_cars` says who
+waits."""
 
 from parkingd.carpark.access.audit_lines import record_action
 from parkingd.carpark.api.commands import AtGate, DismissDriver, PulseGate
@@ -13,7 +14,7 @@ from parkingd.protocol.context.node_context import NodeContext
 
 
 def refusal_of_click(shared: NodeContext, command: AtGate, now: Now) -> Failure | None:
-    """Refuse a command that names a waiting car, if that car is no longer the one at the gate."""
+    """Refuse a command that names a waiting car, if another car is now at the gate."""
     if command.waiting is None:
         return None
     if command.request and shared.replica.state.stays.request_effect(command.request):

@@ -164,7 +164,8 @@ class PassageRecording:
         return Entry(plate, stay.gate, dot, stay_since_ms(stay), warnings)
 
     def _unchanged(self, command: Track | RecordExit, placed: Placed) -> Outcome:
-        """The response that describes the passage as it is."""
+        """Build the response for a message that changes nothing. It describes the passage as it
+        is."""
         leg, warnings = placed.leg, kept_warnings(self._state, placed)
         assert leg is not None
         record, dot = leg.record, leg.dot
@@ -209,7 +210,7 @@ class PassageRecording:
     def _recent_record(
         self, command: BackOut, plate: str | None, now: Now
     ) -> Stay | Tombstone | None:
-        """The gate's latest entry or exit of this plate or a look-alike."""
+        """The latest entry or exit at this gate that has this plate or a look-alike."""
         stays = self._state.stays
         read_ms = self._read_ms(command, now)
         age_ms = self._shared.event_time_ms(now) - read_ms

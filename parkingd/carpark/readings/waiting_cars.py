@@ -30,12 +30,12 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import Earlier
 
 UNREADABLE_MS: Final = 5_000
-"""Upper limit of the window in which an unreadable reading is the waiting car. If halved, a
+"""The longest time after a car within which an unreadable reading counts as that car. If halved, a
 waiting car takes two spaces. If doubled, the next car at a busy barrier takes none."""
 
 
 def may_be_one_car(plate: str, other: str) -> bool:
-    """Whether two keys in a row may be readings of one car."""
+    """Whether two consecutive readings with these plate keys may show the same car."""
     return is_unreadable(plate) or is_unreadable(other) or folded(plate) == folded(other)
 
 
@@ -50,8 +50,8 @@ class WaitingCars:
     def entry(
         self, plate: str, gate: int, read: Now, earlier: Earlier, *, waits: bool = False
     ) -> Stay | None:
-        """The stay of the car that this reading shows again; None if the car is new. ``waits``: the
-        car was read at a barrier, where it waits."""
+        """Find the stay of the car that this reading shows again; None if the car is new.
+        ``waits``: the car was read at a barrier, where it waits."""
         stays, rereads = self._state.stays, self._rereads
         named_stays = stays.visible(earlier.key) if earlier.key else ()
         for named in named_stays:

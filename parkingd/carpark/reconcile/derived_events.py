@@ -141,7 +141,7 @@ class DerivedEvents:
 
 
 def _counting_since(metadata: LotMetadata) -> HybridTime:
-    """When the rules by which stays stop counting last changed. The wait for a removal starts no
+    """When the rules for presuming a car gone last changed. The wait for a removal starts no
     earlier, so neither an upgrade nor a new setting removes a stay at once."""
     events = filter(None, map(metadata.setting_event, (COUNT, STAY_HOURS, ESTIMATING)))
     return max(it.time for it in events)

@@ -35,7 +35,8 @@ from parkingd.protocol.wire.codec import pack_event, unpack_event_untrusted
 META_EXIT_QUEUE: Final = "late_exits"
 
 MATCHED_LATER: Final = "later"
-"""Whether the exit matches a stay is not known until it is recorded."""
+"""The value of ``matched`` for a queued exit. Whether it matches a stay is not known until it is
+recorded."""
 WARNING_LATER: Final = "recorded_later"
 
 EXITS_MAX: Final = 10_000
@@ -144,7 +145,8 @@ class ExitQueue:
         return Exit(plate, command.gate, MATCHED_LATER, None, dot, (WARNING_LATER,))
 
     def as_events(self, now: Now) -> Iterator[Event]:
-        """The queued exits with their present times, for the handover of a node that must exit."""
+        """Convert the queued exits to events with their present times, for the handover of a node
+        that must exit."""
         for queued in map(QueuedExit.unpack, self._queued.values()):
             body = ExitEvent(queued.key, queued.gate, queued.request, raw=queued.raw)
             yield Event(AGREED, 1, from_ms(self._left_ms(queued, now)), body)

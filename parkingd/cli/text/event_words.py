@@ -38,7 +38,6 @@ def detail_of(event: Mapping[str, Any]) -> str:
 
 
 def _format_field(key: str, value: object) -> str:
-    """Format one field of an event."""
     if key in _SENTENCES:
         return _format_value(value)
     if key == "until_ms" and isinstance(value, int):

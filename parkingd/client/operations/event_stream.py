@@ -68,7 +68,7 @@ def follow(journal: JournalPages, start: Cursor, reconnect_s: float) -> Iterator
 
 
 def with_missed(page: JournalPage) -> list[Document]:
-    """The events of the page, with one of the type ``missed`` wherever it lacks some.
+    """The events of the page, with an event of the type ``missed`` wherever some are missing.
 
     Its ``seq`` is that of the last missed event, so a reader can resume after it. A ``count`` of 0
     stands for an unknown number.

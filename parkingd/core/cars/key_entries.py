@@ -57,7 +57,7 @@ def recency(entry: Listed) -> tuple[HybridTime, ReplicaId, int]:
 
 
 def hides(later: Listed, earlier: Listed) -> bool:
-    """Whether the entry that was written later makes the other entry of its key superfluous."""
+    """Whether the ``later`` entry makes the ``earlier`` entry of the same key superfluous."""
     new, old = ticket_of(later), ticket_of(earlier)
     if is_independent(later) or is_independent(earlier):
         # Equal times mark a repaired copy, whose content may differ.
@@ -66,7 +66,7 @@ def hides(later: Listed, earlier: Listed) -> bool:
 
 
 class Stretch(NamedTuple):
-    """The time between two neighbouring starts or ends of a key's entries."""
+    """The period between two consecutive dates at which an entry of a key starts or ends."""
 
     since_ms: int
     until_ms: int

@@ -35,7 +35,7 @@ class Row(NamedTuple):
 
     ticket: Ticket
     omitted: Collection[str] = ()
-    """The fields that it does not mention."""
+    """The fields of the entry that the row does not mention."""
     merges: bool = False
     """Whether the row also matches the tickets that have expired or not begun."""
     regroups: bool = False
@@ -61,8 +61,8 @@ def added(
     always_adds: bool = False,
     replaces: bool = False,
 ) -> Edit:
-    """`list add`: change the entries that the row names, or else add one. ``replaces``:
-    `without_others` follows, so the row is meant for every group."""
+    """Apply `list add`: change the entries that the row matches, or else add one. ``replaces``: the
+    caller will apply `without_others`, so the row is meant for every group."""
     new = row.ticket
     pool = _pool(entries, row, now_ms)
     if always_adds or (new.is_denied and not row.merges):
@@ -86,7 +86,7 @@ def added(
 
 
 def edited(entries: Sequence[Ticket], row: Row, start_ms: int, now_ms: int) -> Edit:
-    """`list_add` with a ``period``: change the entry with this start."""
+    """Apply `list_add` with a ``period``: change the entry with this start."""
     kinds = (row.ticket.is_denied,) if row.gives("is_denied") else (False, True)
     pool = [it for it in entries if it.is_denied in kinds]
     own = [it for it in pool if row.gives("group") and is_same_group(it.group, row.ticket.group)]
@@ -149,7 +149,7 @@ def imported(
     ticket. The tickets of the group ``replaced`` are removed unless a row matches them."""
     blocks = [it for it in entries if it.is_denied]
     free = [it for it in entries if not it.is_denied]
-    """The tickets that no row has named yet."""
+    """The tickets that no row has matched yet."""
     written: list[Ticket] = []
     changing = []
     for row in dict.fromkeys(it for it in rows if not it.ticket.is_denied):
@@ -191,7 +191,7 @@ def imported(
 
 
 def merged(old: Ticket, row: Row) -> Ticket:
-    """The entry with the fields that the row mentions."""
+    """Overwrite the fields of an entry with those that the row mentions."""
     new = row.ticket._replace(**{it: getattr(old, it) for it in (*row.omitted, "unknown")})
     new = new._replace(block_source=row.ticket.block_source or old.block_source)
     # A booking stays one, unless it gets more time or another group.
@@ -270,8 +270,8 @@ def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Ed
 
 
 def _cuts_two_groups(named: Sequence[Ticket], row: Row, now_ms: int) -> bool:
-    """Whether running tickets of two groups outlast the row's end. If one of them were shortened,
-    the car would still come in, and a retry would shorten the other."""
+    """Whether running tickets of two groups end after the row's end. If only one of them were
+    shortened, the car would still come in, and a retry would shorten the other."""
     longer = [it for it in named if it.includes(now_ms) and it.end > row.ticket.end]
     return any(not is_same_group(it.group, longer[0].group) for it in longer)
 

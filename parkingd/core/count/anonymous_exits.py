@@ -27,7 +27,8 @@ from parkingd.core.plates.normalization import is_unreadable
 from parkingd.core.time.ids import HybridTime
 
 CHANGES_MAX: Final = 1_000
-"""Beyond this number of changes or undone choices, a new computation is faster than an update."""
+"""Above this number of changes or undone choices, computing the assignment anew is faster than
+updating it."""
 
 
 class Settlement(NamedTuple):
@@ -36,7 +37,7 @@ class Settlement(NamedTuple):
 
     horizon: Horizon
     ended: list[Visit]
-    """The open visits that exits before the new horizon have ended."""
+    """The open visits that were ended by exits before the new horizon."""
     departed: int
     """The cars of the count by hand that left between the two horizons."""
 
@@ -199,7 +200,8 @@ class AnonymousExits:
         return (end, start, deadline) if deadline > self._horizon.time else None
 
     def _departures(self, items: Iterable[Evidence]) -> int:
-        """The number of these visits that were part of the count by hand, and have ended since."""
+        """Count the visits among these that were part of the count by hand, and have ended
+        since."""
         if (time := self._count_time) == NO_COUNT.time:
             return 0
         visits = (it for it in items if it.end > time and not isinstance(it, ExitWithoutStay))

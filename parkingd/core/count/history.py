@@ -22,7 +22,7 @@ class VisitHistory:
         self.unreadable: list[Visit] = []
         """The open visits whose plate could not be read."""
         self.replaced: list[tuple[HybridTime, Visit]] = []
-        """(end, visit) for each visit that a later entry or a removal has replaced."""
+        """(end, visit) for each visit that a later entry or a removal has ended without an exit."""
         self.anonymous: list[ExitWithoutStay] = []
         """The exits that have neither their own stay nor a similar one."""
         self.finished: list[FinishedVisit] = []

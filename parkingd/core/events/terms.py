@@ -63,13 +63,15 @@ class Terms(NamedTuple):
     hours: str = ""
     """The hours in canonical form, such as ``06:00-09:00``: see `parse_hours`."""
     zone: str = ""
-    """The time zone of the days and hours: as typed in a request, and with its rule in a node."""
+    """The time zone of the days and hours. A request has the name as it was typed, and a node has
+    the name with its rule."""
     permit: str = ""
     """The name of a permit that several plates share, of which one may be inside."""
     holder: str = ""
     """The person who holds the ticket. No rule depends on it."""
     booking: BookedPeriod | None = None
-    """What the entry asked for, if it is a booking. Read it through `Ticket.booked`."""
+    """The period and the group that were asked for, if the entry is a booking. Read it through
+    `Ticket.booked`."""
     block_source: str = ""
     """The owner of a block: see `Ticket.owner`. In storage, an owner also marks a ticket or a block
     as independent: see `core.cars.timeline`."""

@@ -199,10 +199,10 @@ class Band(NamedTuple):
 
     at: int
     clear: int
-    """At most ``at``. The state ends when fewer cars than this are inside."""
+    """The state ends when fewer cars than this are inside. It is at most ``at``."""
 
     def limit(self, held: bool) -> int:
-        """The lowest count at which the state holds; ``held``: whether it held before."""
+        """The lowest number of cars at which the state holds. ``held``: whether it held before."""
         return self.clear if held else self.at
 
     def holds(self, inside: int, held: bool) -> bool:

@@ -85,7 +85,8 @@ class FreedPlaces:
                 self._freed[key] += 1
 
     def beyond(self, key: str) -> int:
-        """The number of this group's cars that have no place. They are the last of its queue."""
+        """The number of this group's cars that have no place. They are the last ones in its
+        queue."""
         limit, cars = self._groups[key]
         return max(0, len(cars) - limit - self._freed[key])
 

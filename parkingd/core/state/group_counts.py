@@ -32,7 +32,7 @@ from parkingd.core.state.freed_places import FreedPlaces, LimitedGroup, MisreadC
 from parkingd.core.state.quotas import CarQueue, QueuedCar, Quota, QuotaKey, QuotaKind, quotas_of
 
 STALE_EXPIRIES_MAX: Final = 1_024
-"""The heap is rebuilt when it has this many items more than twice the entries of the list."""
+"""The heap is rebuilt when its size exceeds twice the number of the list's entries by this much."""
 
 READ_SLOTS_MAX: Final = 2_000
 SLICE_SLOTS: Final = 100
@@ -68,7 +68,8 @@ class GroupCounts:
         """The queues that are not empty."""
         self._misread = MisreadCars()
         self._marked: set[str] = set()
-        """The slots to recount. All are counted, listed or erased, so their number is bounded."""
+        """The slots that must be recounted. Each is counted, listed or erased, so their number is
+        bounded."""
         self._has_list_changed = False
         self._expiries: list[_Expiry] = []
         """A heap of (wall milliseconds, slot key)."""
@@ -154,8 +155,8 @@ class GroupCounts:
         return groups
 
     def _freed_places(self, groups: dict[str, LimitedGroup]) -> FreedPlaces:
-        """The places of these groups. The mode `strong` frees none, because a wrong guess would
-        exceed a limit."""
+        """Compute the places that unrecognised exits free in these groups. The mode `strong` frees
+        none, because a wrong guess would exceed a limit."""
         is_reached = any(len(cars) >= limit for limit, cars in groups.values())
         may_free = is_reached and self._metadata.admission != STRONG
         if not may_free or (selection := self._view.current()) is None:

@@ -133,7 +133,8 @@ class DiscoveryReady:
     starts."""
 
     has_peers: bool
-    """Peers were given by address or SRV record, so the founding timeout is 5 s, not 1.5 s."""
+    """Whether peers were given by address or SRV record. The founding timeout is then 5 s instead
+    of 1.5 s."""
 
 
 @frozen
@@ -150,7 +151,7 @@ class ClockSet(NamedTuple):
 
 
 class MachineNotice(NamedTuple):
-    """Something that the daemon sees and the node cannot. It gets one line in the journal and the
+    """An observation that only the daemon can make. It gets one line in the journal and in the
     log."""
 
     notice: NodeWarning
@@ -185,7 +186,7 @@ class Content(Enum):
     """A message that the device's table leaves out. It may be a heartbeat."""
     ONLINE = auto()
     OFFLINE = auto()
-    """The device, or the broker for it, says whether it runs."""
+    """A message in which the device, or the broker on its behalf, says whether the device runs."""
 
 
 class DeviceContact(NamedTuple):
@@ -199,7 +200,7 @@ class DeviceContact(NamedTuple):
     """The IP address."""
     content: Content | None = None
     cause: Cause | None = None
-    """Why the message was refused. It then has no content."""
+    """Why the message was refused, if it was. A refused message has no content."""
     detail: str = ""
     """Why the message was refused or passed over, or what is odd about its car. It is logged, so
     it has no plate."""

@@ -17,7 +17,7 @@ class ActiveWarnings:
     def __init__(self, outbox: Outbox) -> None:
         self._outbox = outbox
         self.by_kind: dict[WarningKind, tuple[NodeWarning, ...]] = {}
-        """Read only."""
+        """The warnings, by kind; read only."""
         self._ends: dict[WarningKind, Callable[[Now], bool] | None] = {}
 
     def show(

@@ -86,8 +86,8 @@ class MergeSettling:
 
     def __init__(self) -> None:
         self.is_active = False
-        """The cars of one lot may be compared with the spaces of the other. So the journal, the
-        signs and MQTT publish no fill level."""
+        """Whether the cars of one lot may still be compared with the spaces of the other. Meanwhile
+        the journal, the signs and MQTT publish no fill level."""
         self._ends_ms: int | None = None
 
     def begin(self) -> None:
@@ -95,7 +95,8 @@ class MergeSettling:
         self.is_active, self._ends_ms = True, None
 
     def advance(self, now_ms: int, *, has_all_events: bool) -> None:
-        """End `SETTLE_MS` after this node has first had all events of the other lot."""
+        """End the settling `SETTLE_MS` after this node has first had all events of the other
+        lot."""
         if self._ends_ms is None and has_all_events:
             self._ends_ms = now_ms + SETTLE_MS
         self.is_active = self._ends_ms is None or now_ms < self._ends_ms

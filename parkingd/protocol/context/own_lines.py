@@ -30,7 +30,7 @@ class OwnLines:
         self._replica = replica
         self._disk = disk
         self._copied: dict[bytes, None] = {}
-        """The requests that another node has recorded too, the oldest first."""
+        """The requests that another node has also recorded, the oldest first."""
         self._denied: dict[bytes, None] = {}
         self._proposed: deque[range] = deque(maxlen=REMEMBERED_MAX)
         """The positions of this node's events in the agreed log, ascending."""

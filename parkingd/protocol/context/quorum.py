@@ -2,7 +2,8 @@
 
 
 class QuorumContact:
-    """`Consensus` reports its rounds here, and gate ownership asks. All fields are read only."""
+    """The state of the contact with the quorum. `Consensus` reports its rounds here, and gate
+    ownership reads the result. All fields are read only."""
 
     def __init__(self) -> None:
         self.is_lost = False

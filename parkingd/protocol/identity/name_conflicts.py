@@ -39,10 +39,11 @@ CONFLICT_EXPIRY_MS: Final = 15_000
 """A conflict or a refusal expires after this long. Conflicting nodes send a hello every 5 s."""
 
 IN_FLIGHT_MS: Final = 500
-"""A heartbeat that arrives within this time of a refusal may be from a holder that has died."""
+"""A heartbeat that arrives within this time of a refusal may have been sent by a holder that has
+since died."""
 
 TENTATIVE_MS: Final = 1_200
-"""A refusal on behalf of a holder that may have died expires after this long, which allows for two
+"""A refusal expires after this long if the holder of the name may have died. That allows for two
 retries. If doubled, a node that restarts at another address and is then cut off serves its gates
 later than P5 promises."""
 
@@ -71,8 +72,8 @@ class NameConflicts:
         self._started_ms = now.mono_ms
         self._yielding_since_ms = 0
         self._rivals_ms: dict[tuple[str, int], tuple[int, int]] = {}
-        """(name, incarnation) of each process that was refused here -> when that first and last
-        happened."""
+        """For each (name, incarnation) that this node has refused: when it did so first, and when
+        last."""
         self._seen_ms: dict[tuple[str, ReplicaId], int] = {}
         """The nodes that are known to run at the same time as the holder of their name, and when
         each was last seen."""

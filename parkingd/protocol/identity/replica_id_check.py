@@ -52,8 +52,8 @@ MOVED = "this replica was last seen on another machine, which may still be runni
 SUPERSEDED = "another node with this name has joined since, so no member waits for this replica"
 
 DEFER_FROM_IDS: Final = 8
-"""A node defers a new id only if the record has this many old ids. With fewer, starts are rare at
-this site, and it matters more that the gates get owners soon."""
+"""A node defers a new id only if the record has at least this many old ids. With fewer, starts are
+rare at this site, and it matters more that the gates get owners soon."""
 DEFER_MS: Final = 180_000
 """The longest time for which a node defers a new id. If halved, three machines that start a minute
 apart take new ids. If doubled, if a machine stays off and no car comes, gates lack an owner and
@@ -95,7 +95,8 @@ class ReplicaIdCheck:
             self._unconfirmed.add(_NOBODY)
         shared.replica.on_id_checked(is_confirmed=not self._unconfirmed)
         self._awaits_discovery = bool(shared.replica.own_seq)
-        """A reachable node that the disk does not name may know later events of this id."""
+        """Whether the id must wait for discovery, because a reachable node that the disk does not
+        name may know later events of it."""
         self._known_ids = frozenset(self._state.context.vector)
         self._stable_seq = shared.replica.own_seq
         """The seq of this id that a member must hold at least, in order to confirm the id."""

@@ -13,7 +13,7 @@ class Authorship:
 
     def __init__(self) -> None:
         self.author = ""
-        """Empty if the node acts by itself."""
+        """The name of the person or token; empty if the node acts by itself."""
         self.kinds: _Kinds = ()
         """The kinds of events that get the author."""
 

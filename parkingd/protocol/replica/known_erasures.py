@@ -44,7 +44,8 @@ class CutOffs:
         self._until = dict(self.state.stays.erased)
 
     def of(self, plates: Iterable[str]) -> Until:
-        """The cut-offs, with those of these spellings, which the node itself may no longer hold."""
+        """The time up to which each erased key applies. The result includes the keys of these
+        spellings, which the node itself may no longer hold."""
         for plate in plates:
             if not plate.isascii() and (time := covered_until(self.state, plate)):
                 key = erased_key(plate)

@@ -36,7 +36,7 @@ class SavedCell[T]:
         self._empty = empty
         """The value for which a missing row stands."""
         self.value = empty
-        """Read only, and never changed in place: see `set`."""
+        """The present value. Only `set` changes it, and it is never changed in place."""
         self._saved = empty
         """The value that the disk has once all batches are committed."""
 
@@ -52,7 +52,7 @@ class SavedCell[T]:
             self._cells.note(self, is_unsaved=value != self._saved)
 
     def assume_saved(self, value: T) -> None:
-        """Take a value that the disk has or implies, and that needs no write."""
+        """Set a value that the disk already has or implies, so that it needs no write."""
         self.value = self._saved = value
         self._cells.note(self, is_unsaved=False)
 

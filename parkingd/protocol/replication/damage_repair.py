@@ -43,7 +43,7 @@ class DamageRepair:
         self._due_ms = 0
         self._tries = 0
         self._copies: set[str] = set()
-        """Members that have taken their record from this incomplete one."""
+        """The members that have copied their state from this node while it was incomplete."""
         self._incomplete: set[str] = set()
         """Members that have refused a repair, because they are incomplete too."""
         self._refused: set[str] = set()

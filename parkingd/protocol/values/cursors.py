@@ -18,7 +18,8 @@ from parkingd.core.time.ids import ReplicaId
 from parkingd.errors import UsageError
 
 REPLICAS_NAMED_MAX: Final = 256
-"""The replicas in a checkpoint. Another node repeats the events of any further ones."""
+"""The maximum number of replicas in a checkpoint. Another node sends the events of any further
+replicas again."""
 
 _ID: Final = "[0-9a-f]{1,16}"
 _NUMBER: Final = "[0-9]{1,15}"
@@ -61,13 +62,15 @@ class Cursor(NamedTuple):
     """The position after the line ``seq`` of one journal."""
 
     journal: str
-    """Empty for a bare number, which belongs to the journal of whichever node is asked."""
+    """The id of the journal; empty for a bare number, which refers to the journal of whichever node
+    is asked."""
     seq: int
     time_ms: int = 0
     """The cluster time of the checkpoint; 0 if the reader has not reached an end yet."""
     vector: tuple[tuple[ReplicaId, int], ...] = ()
     is_searching: bool = False
-    """Whether the checkpoint was made in another journal."""
+    """Whether the checkpoint comes from another journal, so that this one must be searched from its
+    start."""
 
     @classmethod
     def parse(cls, text: object, where: str) -> Cursor:

@@ -48,7 +48,7 @@ RAW_LENGTH_MAX: Final = 64
 TEXT_LENGTH_MAX: Final = 200
 
 HOLD_S_MAX: Final = 366 * 86_400
-"""The longest time for which the mode of a gate can be set, unless it has no end."""
+"""The longest time for which the mode of a gate can be set. A mode without an end has no limit."""
 
 GATES_MAX: Final = registers.GATES_MAX
 EPOCH_SEEN_MAX: Final = 2**48
@@ -63,7 +63,7 @@ REPLICAS_MAX: Final = 4_096
 """Replica ids in one vector: 200 live nodes and twenty years of replaced disks."""
 
 ORIGINS_MAX: Final = REPLICAS_MAX - 64
-"""A node whose context has this many replica ids accepts no further one from others. The rest of
+"""The number of replica ids from which on a node accepts no new id from others. The rest of
 `REPLICAS_MAX` is for new ids of the node itself."""
 
 INTERVALS_MAX: Final = 1_024
@@ -74,18 +74,19 @@ INTERVALS_TOTAL_MAX: Final = 4 * INTERVALS_MAX
 """The most intervals of all origins together, which take at most 40 KiB of a context."""
 
 EARLY_MAX: Final = 2_048
-"""Early removals in the header of a snapshot. A node that has more is far behind and sends no
-snapshots."""
+"""The maximum number of early removals in the header of a snapshot. A node that has more is far
+behind, and sends no snapshots."""
 
 COVERS_MAX: Final = 64
-"""Dots that one event may close. A plate with more stays than that needs an operator."""
+"""The maximum number of dots that one event may close. A plate with more stays than that needs an
+operator."""
 
 CAUSES_MAX: Final = 16
-"""Causes that one exit closes: the causes of the stays that it lists, then the causes of older
-exits, the newest first."""
+"""The maximum number of causes that one exit closes. It names the causes of the stays that it
+lists, and then those of older exits, the newest first."""
 
 HOPS_MAX: Final = 8
-"""The links that one forwarded `enter` may cross."""
+"""The maximum number of links that one forwarded `enter` may cross."""
 SUSPICIONS_MAX: Final = 200
 SIGHTINGS_MAX: Final = 32
 """The most sightings of suspects that one heartbeat reports."""
@@ -93,7 +94,7 @@ BEATS_EVERY_MAX: Final = 12
 """In a large cluster, a node publishes at least one of this many heartbeats. That is one every 3
 s."""
 WATCHERS_MAX: Final = 8
-"""Members that one heartbeat names as watchers of its sender."""
+"""The maximum number of members that one heartbeat names as watchers of its sender."""
 DISPUTES_MAX: Final = 200
 """Contested gates in one heartbeat (at most 14 KiB). More gates are sent in rotation."""
 CANDIDATES_MAX: Final = 256
@@ -105,7 +106,8 @@ LOOK_UPS_MAX: Final = 64
 """Failed lookups that are listed. More would only repeat the same fault."""
 
 HELLO_PEERS_MAX: Final = 200
-"""Addresses that one hello passes on: the members of the largest cluster."""
+"""The maximum number of addresses that one hello passes on: one for each member of the largest
+cluster."""
 
 ENTRIES_MAX: Final = 250
 """The most tickets of one known plate, and the most blocks: enough for a booking on every working
@@ -119,10 +121,11 @@ ALL_ENTRIES_MAX: Final = 2 * LISTED_MAX
 block."""
 
 GROUPS_MAX: Final = 10_000
-"""Groups with reserved spaces. `settings` lists them all in one reply, of at most 12 MB."""
+"""The maximum number of groups with reserved spaces. `settings` lists them all in one reply, of at
+most 12 MB."""
 
 CAR_TAGS_MAX: Final = 4
-"""The tags by which an `Opening` names its car."""
+"""The maximum number of tags by which an `Opening` names its car."""
 OPENED_REQUESTS_MAX: Final = 256
 """The most request ids that the confirmation of one pulse names."""
 

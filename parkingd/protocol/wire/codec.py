@@ -69,7 +69,8 @@ DEFLATE_LEVEL: Final = 1
 """The fastest level: 0.2 ms for 500 enters. Higher levels gain nothing, because the remaining bytes
 are random ids."""
 MAP_LENGTH_MAX: Final = 256
-"""Far more than the fields of any class, also in a later version."""
+"""The maximum number of entries in a map. That is far more than the fields of any class, even in a
+later version."""
 
 _DEFLATED: Final = {
     KIND_DELTA: (0, DELTA_BYTES_MAX),
@@ -91,10 +92,11 @@ _PACKED_BYTES_MAX: Final = 4 * 1024 * 1024
 """The maximum size of packed data outside a frame: from a snapshot or the local disk."""
 
 _pack: Final[Callable[[object], bytes]] = msgpack.Packer(use_bin_type=True, autoreset=True).pack
-"""All threads use one packer: packing plain data never releases the GIL."""
+"""The packer. All threads share it, because packing plain data never releases the GIL."""
 
 _unpack_short: Final[Callable[[bytes], object]] = partial(msgpack.unpackb, use_list=False)
-"""Unpacks short untrusted input without limits: no part can be longer than the whole."""
+"""The function that unpacks short untrusted input. It needs no limits, because no part can be
+longer than the whole."""
 
 _ARRAY_32: Final = 0xDD
 _array_head: Final = struct.Struct(">BI").pack

@@ -447,7 +447,8 @@ def _typed(flat: _Flat) -> State:
 
 UPGRADE_FIRST: Final = "upgrade_first"
 _PERIODS_MAX: Final = 16
-"""The most entries of a plate in version 0.8.0, whose decisions slow down with their square."""
+"""The maximum number of entries of a plate in version 0.8.0, whose decisions slow down with the
+square of that number."""
 
 
 class OldMembers(NamedTuple):
@@ -531,7 +532,8 @@ class ListedTimelines:
 
     def __init__(self) -> None:
         self.periods: list[tuple[object, ...]] = []
-        """The index of a row, and the `Ticket.known_values` of each entry that follows it."""
+        """For each row with further entries: its index, and the `Ticket.known_values` of those
+        entries."""
         self.sources: list[tuple[object, ...]] = []
         """The index of a row, and the `Ticket.block_source` of each of its entries."""
 
@@ -593,8 +595,8 @@ def _has_conflict(
 def _bookings_in_order(
     before: Sequence[Ticket], running: Sequence[Ticket], new: Sequence[Ticket]
 ) -> list[Ticket]:
-    """The bookings in the order in which they get their time. A new one yields to other groups.
-    Within a group the later start goes first, and a cancelled booking returns its time."""
+    """Sort the bookings by their right to a contested time. A new booking yields to other groups.
+    Within a group the later start comes first, and a cancelled booking returns its time."""
     bookings = [it for it in running if it.booked]
     gone = [it for it in before if it.booked and it not in running]
     for heir, freed in product(list(bookings), gone):

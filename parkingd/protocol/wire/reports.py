@@ -25,9 +25,9 @@ class Quality(NamedTuple):
     exits: int = 0
     unmatched: int = 0
     worse: str = ""
-    """The fault that has become much more frequent, if any."""
+    """The kind of fault that has become much more frequent, if any."""
     reads_well: bool = False
-    """Enough recent cars show that few plates are unreadable."""
+    """Whether enough recent cars show that few plates are unreadable."""
 
 
 class Ignored(NamedTuple):
@@ -43,7 +43,8 @@ class CameraState(NamedTuple):
 
     name: str
     is_configured: bool
-    """False: the node has no such camera. A sender has chosen the name, which may be empty."""
+    """Whether the node has a camera of this name. If not, a sender has chosen the name, which may
+    be empty."""
     heard_ms: int = 0
     """The time of the last message, whether it was accepted or refused."""
     sender: str = ""
@@ -69,7 +70,8 @@ class CameraState(NamedTuple):
     quality: Quality = Quality()
     is_offline: bool = False
     target: str = ""
-    """This field and the next two come from the last `DeviceContact` that was accepted."""
+    """The address at which the last accepted message arrived. The next two fields describe the same
+    `DeviceContact`."""
     is_direct: bool = False
     accepted_sender: str = ""
     refusals: int = 0
@@ -94,7 +96,7 @@ class EndpointState(NamedTuple):
 
     name: str
     is_configured: bool = True
-    """False: the endpoint was removed, and this report withdraws the earlier one."""
+    """Whether the endpoint still exists. If not, this report withdraws the earlier one."""
     is_attached: bool = False
     """Whether the endpoint is a relay on the node's machine, which the lot's settings lack."""
     checked_ms: int = 0
@@ -105,7 +107,7 @@ class EndpointState(NamedTuple):
     """The code of a `BarrierFault`; empty if the contact succeeded."""
     detail: str = ""
     is_on: bool = False
-    """The node has found the relay on, and knows of no pulse that explains it."""
+    """Whether the node has found the relay switched on, and knows of no pulse that explains it."""
     certificate: Certificate | None = None
     """The certificate that ``detail`` names. Trusting it would end the fault."""
 
@@ -140,7 +142,7 @@ class MachineReport(NamedTuple):
     has_handicap: bool
     api: ApiPort | None
     probes: tuple[tuple[str, bool], ...]
-    """(node, whether its port answers this one). An uncertain result is absent."""
+    """For each probed node: whether its port answers this node. Uncertain results are left out."""
     was_isolated: bool = False
     """Whether `isolate` cuts the node off, or did so within `machines.AFTER_ISOLATION_MS`."""
 
@@ -151,7 +153,8 @@ class WarningReport(NamedTuple):
     key: str
     sentence: str
     remedy: str
-    """After a `forget`, the sentence and the remedy are empty for a second."""
+    """What to do about the warning. After a `forget`, this and the sentence are empty for a
+    second."""
     code: str
     all_clear: str
     witnesses: tuple[str, ...]
@@ -163,9 +166,9 @@ class Arrival(NamedTuple):
     Times are cluster time."""
 
     plate: str
-    """Empty after a `forget`."""
+    """The plate; empty after a `forget`."""
     is_denied: bool
-    """False: the car has come in."""
+    """Whether the car was denied. Otherwise it has come in."""
     gate_name: str
     arrived_ms: int
     reported_ms: int
@@ -178,7 +181,7 @@ class WaitingDriver(NamedTuple):
 
     gate: int
     plate: str
-    """Empty after a `forget`, and for a text that is no plate."""
+    """The plate; empty after a `forget`, and for a text that is no plate."""
     reading: str
     """The plate, or the partial reading of an unreadable plate."""
     reason: str
@@ -206,7 +209,8 @@ class Delivery(NamedTuple):
     """Why the last attempt failed, for all addresses or for some."""
     is_permanent: bool = False
     arrivals_ms: int = 0
-    """The arrivals up to this time were delivered, or were refused permanently."""
+    """The time up to which the messages about arrivals were delivered, or were refused
+    permanently."""
     is_settled: bool = False
     """The node has run long enough to have checked its machine and its devices."""
     is_impaired: bool = False

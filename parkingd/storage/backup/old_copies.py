@@ -34,12 +34,14 @@ from parkingd.storage.disk.files import (
 from parkingd.storage.state.pages import read_tables
 
 KEPT_S: Final = (daily_backups.KEPT + 1) * daily_backups.INTERVAL_S
-"""Longer than a daily backup lasts on a node that runs every day."""
+"""How long a copy is kept. This is longer than a daily backup lasts on a node that runs every
+day."""
 LOOK_MS: Final = 60_000
 DELAY_MS: Final = 2_000
 """The work begins when nothing was erased for this long, so that a series of erasures shares it."""
 SETTLE_S: Final = 3_600
-"""This long after an erasure, the database has no trace of the plate, and nor has a new backup."""
+"""Once this long has passed after an erasure, neither the database nor a new backup has a trace of
+the plate."""
 
 LIST_FILE: Final = "copies.json"
 
@@ -50,7 +52,7 @@ class Retention(NamedTuple):
     """What decides whether a copy has expired."""
 
     now_s: int
-    """By a clock that does not follow a jump at once."""
+    """The present time, by a clock that does not follow a jump at once."""
     verified_s: int
     """The time of the newest daily backup; 0 if there is none."""
     founders: Collection[ReplicaId]
@@ -59,11 +61,11 @@ class Retention(NamedTuple):
 
 class _Copy(NamedTuple):
     version: str
-    """The size and the time of the file. Another version is another copy."""
+    """The size and the time of the file. A file with another version counts as another copy."""
     made_s: int
     """When it was made, or else first seen."""
     erased: str
-    """The digest of the erasures that it has had."""
+    """The digest of the erasures that were applied to it."""
 
 
 class OldCopies:

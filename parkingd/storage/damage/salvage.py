@@ -199,7 +199,7 @@ def _meta_awaiting_repair(
 
 
 def _floor(origin: ReplicaId, state: LotState, log: dict[Dot, tuple[Event, bytes]]) -> int:
-    """The last event of this origin that the log lacks."""
+    """The seq of this origin's last event that the log lacks."""
     seq = state.context.upto(origin)
     while (origin, seq) in log:
         seq -= 1

@@ -289,7 +289,6 @@ class JournalReader:
             self._loop.call_soon_threadsafe(self._on_result, reader, number, found)
 
     def _on_result(self, reader: _Reader, number: int, found: LineSlice | StorageError) -> None:
-        """Handle the result of a disk read for this reader."""
         if self._reading.get(reader.handle) is not reader or number != reader.slices:
             return  # The request was answered meanwhile, or a newer read was started.
         if isinstance(found, StorageError):

@@ -104,7 +104,6 @@ class LineSlice:
 
 
 def _row(line: Occurrence, suffix: str) -> LineRow:
-    """The row of the table."""
     seq, at_ms, type_, plate, gate, member, replica, event, reason, request, detail = line
     replica = replica and signed(replica)
     id_ = request and bytearray(request)

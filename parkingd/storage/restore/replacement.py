@@ -126,7 +126,8 @@ def _has_other_lot(database: Path, lot: LotMetadata) -> bool:
 
 
 def _are_related(one: LotMetadata, other: LotMetadata) -> bool:
-    """A merge changes the id of one lot, but the merged lot knows both founders."""
+    """Whether these two lots are the same, or have merged. A merge changes the id of one lot, but
+    the merged lot knows both founders."""
     assert one.lot is not None
     assert other.lot is not None
     has_merged = founder_of(one.lot) in other.names or founder_of(other.lot) in one.names

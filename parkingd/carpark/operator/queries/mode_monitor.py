@@ -25,12 +25,13 @@ META_MODES_REPORTED: Final = "modes_reported"
 """The time up to which the changes of modes have their journal lines."""
 
 TIMETABLE_ORIGIN: Final[ReplicaId] = int.from_bytes(b"\0timeta\0", "big")
-"""The first of the origins in the dots of these lines. They have no events."""
+"""The base of the origins in the dots of these lines. No event has such an origin."""
 
 _VALUES: Final = (*MODES, ALL, KNOWN)
 _HOLD_ENDED: Final = "hold_ended"
 _CONTENTS: Final = tuple(product((TIMETABLE, _HOLD_ENDED), _VALUES, _VALUES))
-"""Each (reason, old, new). Its index is added to the origin, so the order must stay."""
+"""Every possible (reason, old, new) of a line. Its index is added to the origin, so the order must
+not change."""
 
 MISSED_MS_MAX: Final = 7 * DAY_MS
 """No line is written for a change that is older than this."""
@@ -50,7 +51,8 @@ class ModeMonitor:
         """The monotonic time of the first tick."""
 
     def tick(self, now: Now) -> None:
-        """Call this once a second."""
+        """Write the journal lines for the changes of modes, and update the warning. Call this once
+        a second."""
         self._started_ms = self._started_ms or now.mono_ms
         shared = self._shared
         metadata = shared.replica.state.metadata

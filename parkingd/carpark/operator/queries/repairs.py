@@ -85,7 +85,8 @@ class Repairs:
     def _row(
         self, effect: RequestEffect, similar_plates: Mapping[str, Sequence[tuple[int, str]]]
     ) -> UnmatchedRow:
-        """One exit, with the most similar plates that entered before it and are still inside."""
+        """Build the row of one exit, with the most similar plates that entered before it and are
+        still inside."""
         state = self._state
         suggested: dict[str, None] = {}
         dots: set[Dot] = set()

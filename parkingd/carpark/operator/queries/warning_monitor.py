@@ -42,9 +42,10 @@ class WarningMonitor:
         self._gates = gates
         self._status_queries = status_queries
         self._warnings: dict[object, tuple[NodeWarning, int]] = {}
-        """Identity -> the warning, and when it was last seen."""
+        """For the identity of each warning: the warning, and when it was last seen."""
         self._unowned: dict[int, bool] = {}
-        """Gate without an owner at the last poll -> whether the journal has a line about it."""
+        """For each gate that had no owner at the last poll: whether the journal has a line about
+        that."""
         self._next_expiry_ms = now.mono_ms
 
     def poll(self, now: Now) -> Assessment:
@@ -113,6 +114,6 @@ class WarningMonitor:
 
 
 def _member(warning: NodeWarning) -> dict[str, str]:
-    """The field ``member`` for the log, if the warning is about one."""
+    """The value of the log's field ``member``, if the warning is about a member."""
     is_about_member = warning.kind.topic == "members" and "name" in warning.values
     return {"member": str(warning.values["name"])} if is_about_member else {}

@@ -133,8 +133,9 @@ class NewCars:
     def key_of(
         self, text: str, gate: int, request: bytes, at: HybridTime | None = None
     ) -> str | None:
-        """The key of this plate if its car is outside, its request is new, and the gate exists.
-        ``at`` is when the car came, and None means now."""
+        """Check whether an entry can join the batch: its car is outside, its request is new, and
+        the gate exists. Returns the key of the plate, or None. ``at`` is when the car came, and
+        None means now."""
         time = self._now if at is None else at
         plate = normalise_plate(text) if text.isascii() else None
         if (

@@ -71,8 +71,8 @@ def first_entry(stays: Stays, request: bytes, plate: str, gate: int) -> tuple[En
 
 
 def kept_warnings(state: LotState, placed: Placed) -> tuple[str, ...]:
-    """The warnings for a message of a passage that changes nothing. A retry gets those of its first
-    response."""
+    """The warnings for a message that changes nothing in its passage. A retry gets those of its
+    first response."""
     stays, leg, message = state.stays, placed.leg, placed.message
     if not placed.is_retry or leg is None:
         return (placed.warning,)

@@ -20,7 +20,7 @@ WARNING_REPEATED: Final = "repeated"
 
 
 def as_retry(first: tuple[str, ...] = ()) -> tuple[str, ...]:
-    """The warnings of a retry whose first response had these."""
+    """The warnings for a retry, given the warnings of the first response."""
     return (WARNING_REPEATED, *first)
 
 
@@ -71,7 +71,8 @@ def repeated_reading(
 
 
 def may_be_second_reading(state: LotState, first: str, plate: str) -> bool:
-    """Whether a gate may have taken this plate for the car that it had recorded as ``first``."""
+    """Whether a gate may have taken ``plate`` for a second reading of the car that it had recorded
+    as ``first``."""
     if is_unreadable(plate) or folded(first) == folded(plate):
         return True
     is_like = is_unreadable(first) or may_be_misreadings(first, plate)

@@ -33,7 +33,7 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values.lines import LIKE
 
 NAMED_MAX: Final = 3
-"""How many similar plates of one sort a response names."""
+"""The maximum number of similar plates of one sort that a response names."""
 
 
 def counted_key(state: LotState, key: str, request: bytes | None, *, is_entry: bool) -> str:

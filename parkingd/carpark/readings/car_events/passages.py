@@ -89,7 +89,7 @@ class Placed(NamedTuple):
     message: PassageMessage
     step: PassageStep
     next_id: bytes
-    """The request id of the next leg."""
+    """The request id under which the next entry or exit of the passage is recorded."""
     leg: Leg | None = None
     """The last leg. With `PassageStep.RECORD`: the withdrawn leg that the new one replaces, if
     any."""
@@ -211,8 +211,8 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
 
 
 def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
-    """Record that this entry or exit (``leg``) is withdrawn, if its stay or tombstone came from
-    another request. The withdrawal itself names only that other request."""
+    """Record that this entry or exit (``leg``) is withdrawn. This is needed only if its stay or
+    tombstone came from another request, because the withdrawal itself names only that request."""
     if leg.record is not None and id_of(leg.record) != leg.id:
         shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)
 

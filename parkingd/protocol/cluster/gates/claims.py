@@ -23,14 +23,15 @@ RAN_FRACTION: Final = 0.5
 """A member that sent at least this fraction of its heartbeats while it was not heard was running
 behind a partition. A member that sent fewer was paused."""
 BACKLOG_MS: Final = 2_000
-"""When a member that was declared dead is heard again, its old heartbeats arrive in this time."""
+"""The time within which a member's old heartbeats arrive, when it is heard again after it was
+declared dead."""
 
 
 class HeartbeatUpdate(NamedTuple):
     """The change in gate ownership that a heartbeat reports."""
 
     has_changed: bool
-    """The heartbeat differs from its sender's previous one, or names a greater claim."""
+    """Whether the heartbeat differs from its sender's previous one, or names a greater claim."""
     greater: set[int]
     """Gates that the heartbeat names under a greater claim than this node has."""
 

@@ -28,13 +28,15 @@ from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.wire.messages import Address, Hello, Sender
 
 META_MUST_JOIN: Final = "must_join"
-"""Not empty while a restore has left this node to copy the record of a member."""
+"""The key of a saved value that is not empty while, after a restore, this node must copy the record
+of a member."""
 
 HANDSHAKE_WAIT_FACTOR = 2
-"""A candidate in handshake extends the wait before a founding to at most this many windows."""
+"""While a handshake is in progress, the wait before a founding is extended to at most this multiple
+of its usual length."""
 
 SEARCH_MS_MIN = 3_000
-"""No request ends the search sooner than this after the node's start."""
+"""A waiting request does not end the search for a lot sooner than this after the node's start."""
 
 REQUEST_MARGIN_MS = 1_750
 """The search ends this long before the deadline of a waiting request. That leaves time for the

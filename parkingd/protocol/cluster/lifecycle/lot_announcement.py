@@ -34,6 +34,6 @@ class LotAnnouncement:
             self._peering.send_hello(member.address, now)
 
     def _shown(self) -> tuple[bytes | None, bool]:
-        """The lot that a hello names, and whether its founding is on disk."""
+        """The lot that this node's hellos name, and whether its founding is on disk."""
         shown_lot, replica = self._shared.shown_lot, self._shared.replica
         return shown_lot, replica.lot is not None and self._shared.disk.is_founding_durable

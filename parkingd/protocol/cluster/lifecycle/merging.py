@@ -67,7 +67,8 @@ SETTLE_MS_MAX: Final = 60_000
 
 
 class NewReplica(NamedTuple):
-    """A replica that is new here, as of the first hello that named it."""
+    """A replica that this node has not known before, as described by the first hello that named
+    it."""
 
     reported_by: str
     """The name of the node that sent the hello."""
@@ -86,8 +87,8 @@ class PreMergeState:
         self.weight = weight_of(state, self.context)
         self.new_replicas: dict[ReplicaId, NewReplica] = {}
         self.is_merging = False
-        """A hello came from a lot that has no event in common with this one. Until then, the new
-        replicas may simply have joined this lot through another member."""
+        """Whether a hello has come from a lot that has no event in common with this one. Until
+        then, the new replicas may simply have joined this lot through another member."""
         self.since_ms = now.mono_ms
         self._founding = state.metadata.founding_dot()
         self._metadata = state.metadata

@@ -53,7 +53,7 @@ class CandidateEntry:
     """Whether hellos are sent to this address. They are not if the source reports that the node has
     another cluster, cookie or version."""
     is_listening: bool = False
-    """The address is not dialled, but the last probe has found a node there."""
+    """Whether the last probe has found a node at this address, although it is not dialled."""
     origin: str = ""
     """The source's query and its result."""
     is_configured: bool = False
@@ -206,8 +206,8 @@ class Candidates:
 
     @property
     def is_any_unreached(self) -> bool:
-        """Whether an address that has not responded may belong to a node of this cluster that is
-        not a member."""
+        """Whether some address that has not responded may belong to a node of this cluster that is
+        not a member yet."""
         get, name = self._shared.members.get, self._shared.settings.name
         return any(
             it.dialled and it.state in _UNREACHED and it.name != name and not get(it.name or "")

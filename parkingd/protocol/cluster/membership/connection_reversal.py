@@ -27,8 +27,8 @@ from parkingd.protocol.wire.messages import Address, Unreachable
 
 CHECK_MS: Final = 100
 SUBSCRIBE_MS: Final = 500
-"""The time for the first publication of a new member. If halved, most subscriptions over a mobile
-network take longer. If doubled, the member is suspected first."""
+"""How long to wait for the first publication of a new member. If halved, most subscriptions over a
+mobile network take longer. If doubled, the member is suspected first."""
 RENEW_MS: Final = 500
 LEASE_MS: Final = 3_000
 """How long an `Unreachable` report stays valid. A member also counts as heard for this long after
@@ -36,8 +36,8 @@ its last message."""
 REDIAL_MS: Final = 5_000
 """The interval of the hellos to an address that cannot be reached."""
 WARN_MS: Final = 5_000
-"""The fault must last this long for a warning. It exceeds `LEASE_MS`, so that a member that has
-stopped causes none."""
+"""How long the fault must last before it causes a warning. This exceeds `LEASE_MS`, so that a
+member that has stopped causes none."""
 
 
 class ConnectionReversal:
@@ -90,7 +90,8 @@ class ConnectionReversal:
             self._show(warnings)
 
     def _check(self, member: Member, now: Now) -> NodeWarning | None:
-        """Ask the member for its publications if one of its ports cannot be reached."""
+        """Ask the member to send copies of its publications, if one of its ports cannot be
+        reached."""
         reach, now_ms = member.reach, now.mono_ms
         is_pub_failing = self._is_subscription_silent(member, now_ms)
         if not (is_pub_failing or reach.is_dial_failing) or member.state is LEFT:

@@ -80,7 +80,7 @@ class FailureDetector:
         self._next_ms: int | None = None
         self.refutation = 0
         self.beat_wanted = False
-        """A heartbeat should be sent at once."""
+        """Whether a heartbeat should be sent at once."""
 
     def request_beat(self) -> None:
         """Have a heartbeat sent at once, because the members need its news."""
@@ -231,7 +231,7 @@ class FailureDetector:
     # --- state transitions ---------------------------------------------------------------
 
     def check_soon(self) -> None:
-        """Schedule a check, because a member that may be marked dead was heard."""
+        """Schedule a check of the members, because one that may be marked as dead was heard."""
         self._is_due = True
 
     def check(self, now: Now) -> Iterator[tuple[Member, MemberState]]:

@@ -124,7 +124,7 @@ class Peering:
             self.send_hello(address, now)
 
     def awaits_original(self, now: Now) -> bool:
-        """Whether a node that had this node's replica id may be about to become a member. It could
+        """Whether a clone that had this node's replica id may be about to become a member. It could
         not be admitted before this node had a new id."""
         return self._original is not None or now.mono_ms < self._original_due_ms
 
@@ -481,8 +481,8 @@ class Peering:
         )
 
     def _announce_newer_members(self, member: Member, now: Now) -> None:
-        """Send a new member another hello if members were admitted after the hello that it
-        answered, because that hello could not list them."""
+        """Send a new member another hello if further members were admitted after the hello that it
+        answered. That hello could not list them."""
         others = (m.alive_since_ms for m in self._shared.members.alive() if m is not member)
         self.table.resend_hello(member.address, max(others, default=0), now)
 

@@ -59,8 +59,9 @@ ROUND_MS: Final = 10_000
 doubles. If doubled, a line that a push has missed reaches the other nodes later."""
 
 BUSY_LINES: Final = 100
-"""More new lines than this between two ticks postpone the routine round. The digests of the current
-quarter then differ by the events in flight, and the round would fetch all its lines for nothing."""
+"""The routine round is postponed if more lines than this were added between two ticks. The digests
+of the current quarter then differ by the events in flight, and the round would fetch all its lines
+for nothing."""
 
 CATCHING_UP_EVENTS: Final = 2_000
 """No round runs between two nodes whose version vectors differ by more events than this. Those
@@ -99,7 +100,7 @@ class _Progress:
     asked_ms: int = _NEVER
     """When the last round began."""
     copied_ms: int = _NEVER
-    """The start of the last round that ended with nothing left to copy."""
+    """The start of the last round that ended with no lines left to copy."""
     totals_ms: int = _NEVER
     """The start of the last round that left no totals to copy."""
     is_filling: bool = False
@@ -121,7 +122,7 @@ class _Round:
     """The request that awaits its response."""
     sent_ms: int = 0
     until_ms: int | None = None
-    """When the step times out; None: the store is at work, and always answers."""
+    """When the current step times out; None while it waits for the store, which always answers."""
 
 
 class JournalPull:
@@ -147,7 +148,7 @@ class JournalPull:
         self._has_copied = False
         """Whether a whole round has run since this node may last have missed lines."""
         self._alone_ms = now.mono_ms
-        """Since when a node that has not copied has had no member to ask."""
+        """Since when this node has had no member to ask, while it has yet to copy the journal."""
         self._is_census_due = False
         self._clock_offset_ms = now.wall_ms - now.mono_ms
 
@@ -422,7 +423,7 @@ def _first_wants(wants: tuple[WantedQuarter, ...]) -> tuple[WantedQuarter, ...]:
 def _remaining(
     wants: tuple[WantedQuarter, ...], parts: tuple[Part, ...]
 ) -> tuple[WantedQuarter, ...]:
-    """What is still wanted after these parts."""
+    """The quarter-hours that are still wanted after these parts have arrived."""
     answered = zip(wants, parts, strict=False)
     begun = [want._replace(after=part.next) for want, part in answered if part.next is not None]
     return (*begun, *wants[len(parts) :])

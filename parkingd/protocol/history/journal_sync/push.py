@@ -24,8 +24,8 @@ from parkingd.protocol.wire.messages import PastAck, PastPush
 from parkingd.protocol.wire.past_arrays import PUSH_LINES_MAX
 
 PENDING_MAX: Final = 2_000
-"""The most lines that wait for a neighbour, which take 1 MB. Further ones are left to the
-rounds."""
+"""The maximum number of lines that wait for a neighbour; they take 1 MB. Further lines are left to
+anti-entropy."""
 
 _DENIALS: Final = ("denied", DENIAL_SUMMARY)
 
@@ -38,7 +38,7 @@ class DenialPush:
         self._sync = sync
         self._pending: deque[Occurrence] = deque()
         self._sent: PastPush | None = None
-        """The push that awaits an acknowledgement. It has the first pending lines."""
+        """The push that awaits an acknowledgement. It contains the oldest pending lines."""
         self._sent_ms = 0
         self._erasure_stamp: object = None
 

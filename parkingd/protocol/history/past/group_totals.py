@@ -28,7 +28,7 @@ class Progress(NamedTuple):
     copy_seq: int = -(1 << 63)
 
     def has_seen(self, line: SharedLine) -> bool:
-        """Whether this line was stored when the totals were computed."""
+        """Whether this line was already stored when the totals were computed."""
         return line.seq <= (self.own_seq if line.seq > 0 else self.copy_seq)
 
 
@@ -41,7 +41,8 @@ class QuarterTotals:
     entries: int = 0
     no_exit: int = 0
     more: int = 0
-    """The net change in occupancy, up to and including the start of the next quarter."""
+    """The net change in occupancy during the quarter, including the first millisecond of the next
+    one."""
     rise: int = 0
     """The highest occupancy, relative to the start of the quarter."""
     extra_ms: int = 0
@@ -62,7 +63,8 @@ class GroupTotals:
         plus one for an arrival, so that departures sort first."""
 
     def add_stay(self, from_ms: int, until_ms: int, *, is_in_peak: bool = False) -> None:
-        """Add the time of a stay. ``is_in_peak``: its arrival has been added before."""
+        """Add the hours of a stay. ``is_in_peak``: its arrival has already been added to the
+        peak."""
         for at_ms, more in ((from_ms, 1), (until_ms, -1)):
             is_known = is_in_peak and more > 0  # It is in the `rise` of the quarter that it opens.
             quarter = (at_ms if is_known else at_ms - 1) // QUARTER_MS

@@ -31,8 +31,9 @@ say when its stay began, so it finds no earlier entry."""
 
 ERASED_MATCH_MS: Final = 300_000
 ERASED_CANDIDATES: Final = 16
-"""The exit of an erased plate finds its entry by time: among this many, and at most this much
-before the start that the exit states. A second reading moves that start."""
+"""The limits for finding the entry of an erased plate by time: the number of entries that are
+compared, and how much earlier than the exit's stated start an entry may be. A second reading moves
+that start."""
 
 _PASSAGES: Final = ENTRIES | EXITS
 _began: Final = attrgetter("began_ms")
@@ -40,7 +41,8 @@ _left: Final = attrgetter("end")
 
 
 def _is_comparable(plate: str | None) -> TypeGuard[str]:
-    """Whether similar plates can be searched. A copied line may have any text as its plate."""
+    """Whether plates similar to this one can be searched. A copied line may have any text as its
+    plate."""
     return plate is not None and plate.isprintable()
 
 
@@ -53,14 +55,15 @@ class _Stay:
     """Whether the replay has seen its entry."""
     ended_ms: int | None = None
     replaced_ms: int = 0
-    """When a removal or the car's next entry showed that it had left; 0 if none has."""
+    """When a removal or the car's next entry showed that the car had left; 0 if neither has."""
     is_inside: bool = False
     is_entry_new: bool = False
     is_end_new: bool = False
     """Whether the stored totals lack the stay's entry or its end."""
 
     def may_have_begun(self, stated_ms: int) -> bool:
-        """Whether an exit may state this start. It gives the length of a stay in whole seconds."""
+        """Whether an exit that states this start may belong to this stay. An exit gives the length
+        of a stay only in whole seconds."""
         return stated_ms - self.began_ms < (ERASED_MATCH_MS if self.has_entry else 1_000)
 
 
@@ -81,9 +84,10 @@ class GroupReplay:
         self._unmatched: list[ExitWithoutStay] = []
         """The exits that have ended no stay of their own plate, with wall milliseconds."""
         self._have_left: set[str] = set()
-        """The plates of `_inside` that have an exit since they came. It may be withdrawn."""
+        """The plates in `_inside` whose cars have had an exit since they came. That exit may still
+        be withdrawn."""
         self._new_unmatched: set[ExitWithoutStay] = set()
-        """Those of `_unmatched` that the stored totals have not seen."""
+        """The exits in `_unmatched` that the stored totals do not include yet."""
         self._totals = Totals()
 
     def add_line(self, line: SharedLine) -> None:
@@ -185,7 +189,7 @@ class GroupReplay:
             stays[-1].replaced_ms = stays[-1].replaced_ms or at_ms
 
     def _withdraw(self, plate: str | None, began_ms: int, group: str) -> _Stay | None:
-        """Take an entry back. The stay that it has replaced goes on."""
+        """Withdraw an entry. The stay that it had replaced continues."""
         stay = self._take(plate, began_ms, group)
         if stay and (stays := self._open.get(plate)) and stays[-1].replaced_ms == stay.began_ms:
             stays[-1].replaced_ms = 0
@@ -203,7 +207,8 @@ class GroupReplay:
         return stay
 
     def _take(self, plate: str | None, began_ms: int, group: str) -> _Stay | None:
-        """Remove the latest open stay of this plate, or else an erased one that began then."""
+        """Remove the latest open stay of this plate; if there is none, that of an erased plate
+        which began at this time."""
         if plate is not None and (stays := self._open.get(plate)):
             if len(stays) == 1:
                 del self._open[plate]

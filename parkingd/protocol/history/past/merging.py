@@ -21,7 +21,7 @@ MOVES: Final = "moves"
 
 LAST_MS: Final = "last_ms"
 LAST_MOVES: Final = "last_moves"
-"""The detail keys that keep the time and the `MOVES` of an own line when it takes another node's
+"""The detail keys that save the time and the `MOVES` of a local line, when it adopts another node's
 time that is not a later correction. Each repair of a time is relative to the previous one, so the
 next repair continues from these values."""
 

@@ -82,7 +82,7 @@ class SharedLine(NamedTuple):
 
     @property
     def is_old_plate_erased(self) -> bool:
-        """Whether this is a correction that has lost the plate which it replaced."""
+        """Whether this line is a correction whose old plate has been erased."""
         return self.type == "corrected" and WAS not in self.detail
 
     def integer(self, key: str, default: int = 0) -> int:
