@@ -27,7 +27,7 @@ from parkingd.core.plates.normalization import UNREADABLE
 from parkingd.core.time.hybrid import AHEAD_MS_MAX, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.event_types import DENIED
-from parkingd.protocol.consensus.requests import FixedDeadline, Request
+from parkingd.protocol.consensus.requests import FixedDeadline, RoundRequest
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.gate_cars import has_passed
 from parkingd.protocol.context.node_context import NodeContext
@@ -79,7 +79,7 @@ class OpenedGates:
             elif shared.is_strong:
                 write = partial(self._let_through, gate)
                 until = FixedDeadline(now.mono_ms + ATTEMPT_MS)
-                self._consensus.submit(Request(write, lambda _: None, until), now)
+                self._consensus.submit(RoundRequest(write, lambda _: None, until), now)
             else:
                 self._let_through(gate, now)
 

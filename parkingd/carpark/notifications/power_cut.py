@@ -13,7 +13,7 @@ import struct
 from collections.abc import Collection
 from typing import Final
 
-from parkingd.carpark.notifications.channel import Channel
+from parkingd.carpark.notifications.channel import RecipientChannel
 from parkingd.carpark.notifications.timing import LASTED_MS, RESTART_MS
 from parkingd.core.lot.devices import Recipient
 from parkingd.core.time.ids import Now
@@ -56,7 +56,7 @@ class PowerCut:
         if self._shared.outbox.end is None:
             self._running.set(self._boot)
 
-    def follow(self, channels: Collection[Channel], now: Now) -> bool:
+    def follow(self, channels: Collection[RecipientChannel], now: Now) -> bool:
         """Stop tracking the recipients that need not be told of a power cut. Returns whether some
         recipient has yet to be told."""
         uptime_ms = now.mono_ms - self._started_ms
@@ -73,7 +73,7 @@ class PowerCut:
         """Record that this recipient has been told of the power cut, or has refused the message."""
         self.recipients.discard(recipient)
 
-    def is_unreported(self, channel: Channel) -> bool:
+    def is_unreported(self, channel: RecipientChannel) -> bool:
         """Whether this recipient has yet to be told of a power cut. If only one process has ended
         and its machine has kept running, that was a crash."""
         has_hit_more = self._has_rebooted or len(channel.reports) > 1

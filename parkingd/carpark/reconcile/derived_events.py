@@ -29,7 +29,7 @@ from parkingd.core.state.fullness import (
 from parkingd.core.time.hybrid import from_ms
 from parkingd.core.time.ids import HybridTime, Now
 from parkingd.protocol.cluster.lifecycle import estimate_start
-from parkingd.protocol.consensus.requests import FixedDeadline, Request
+from parkingd.protocol.consensus.requests import FixedDeadline, RoundRequest
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
@@ -79,7 +79,9 @@ class DerivedEvents:
         if not self._changes(now):
             return
         if shared.is_strong:
-            request = Request(self._write, lambda _: None, FixedDeadline(now.mono_ms + ATTEMPT_MS))
+            request = RoundRequest(
+                self._write, lambda _: None, FixedDeadline(now.mono_ms + ATTEMPT_MS)
+            )
             self._consensus.submit(request, now)
         else:
             self._write(now)

@@ -19,7 +19,7 @@ from parkingd.core.events.kinds import MATCHED_NONE, Correction, Enter, Exit
 from parkingd.core.events.records import RequestEffect
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import HYBRID_MAX, HybridTime, Now
-from parkingd.protocol.consensus.requests import FixedDeadline, Request
+from parkingd.protocol.consensus.requests import FixedDeadline, RoundRequest
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.values import removals
@@ -86,7 +86,7 @@ class LateStandIns:
         self._due = {}
         if self._unchecked and shared.is_strong:
             self._is_submitted = True
-            request = Request(
+            request = RoundRequest(
                 self._settle, lambda _: self._finish(()), FixedDeadline(now.mono_ms + ATTEMPT_MS)
             )
             self._consensus.submit(request, now)

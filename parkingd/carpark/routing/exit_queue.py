@@ -24,7 +24,7 @@ from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms, physical_ms
 from parkingd.core.time.ids import REQUEST_ID_BYTES, Now
 from parkingd.protocol.api.outcome import Failure
-from parkingd.protocol.consensus.requests import FixedDeadline, Request
+from parkingd.protocol.consensus.requests import FixedDeadline, RoundRequest
 from parkingd.protocol.consensus.rounds import Consensus
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.replica.meta_rows import framed, unframed
@@ -194,7 +194,7 @@ class ExitQueue:
             self._submitted.discard(request)
 
         self._consensus.submit(
-            Request(decide, retry_later, FixedDeadline(now.mono_ms + ATTEMPT_MS)), now
+            RoundRequest(decide, retry_later, FixedDeadline(now.mono_ms + ATTEMPT_MS)), now
         )
 
     def _left_ms(self, queued: QueuedExit, now: Now) -> int:

@@ -95,7 +95,7 @@ from parkingd.protocol.wire.reports import (
     Arrival,
     CameraState,
     Certificate,
-    Delivery,
+    DeliveryReport,
     EmptySlot,
     EndpointState,
     Ignored,
@@ -373,7 +373,7 @@ def _flat(state: State) -> _Flat:
                 needs_action=state.is_stranded, refused_ms=state.line_ms,
                 accepted_ms=state.read_ms, is_offline=state.is_stranger, heard_ms=state.reported_ms,
             )  # fmt: skip
-        case Delivery():
+        case DeliveryReport():
             return _Flat(
                 "delivery", state.recipient, False,
                 heard_ms=state.known_ms, accepted_ms=state.delivered_ms, refused_ms=state.failed_ms,
@@ -430,7 +430,7 @@ def _typed(flat: _Flat) -> State:
             )  # fmt: skip
         case "delivery":
             marks = tuple((int(gate), int(ms)) for gate, ms in _MARK.findall(flat.target))
-            return Delivery(
+            return DeliveryReport(
                 flat.name, known_ms=flat.heard_ms, delivered_ms=flat.accepted_ms,
                 failed_ms=flat.refused_ms, error=flat.sender, is_permanent=flat.is_offline,
                 arrivals_ms=flat.car_ms, is_settled=flat.is_open, is_impaired=flat.needs_action,

@@ -92,7 +92,7 @@ LAYOUTS: Final[dict[int, Layout[reports.State]]] = {
         read_ms=WALL_MS, is_stranger=BOOLEAN, reported_ms=WALL_MS,
     ),
     8: layout(
-        reports.Delivery, 2,
+        reports.DeliveryReport, 2,
         recipient=CODE, known_ms=WALL_MS, delivered_ms=WALL_MS, failed_ms=WALL_MS, error=PROSE,
         is_permanent=BOOLEAN, arrivals_ms=WALL_MS, is_settled=BOOLEAN, is_impaired=BOOLEAN,
         is_dropped=BOOLEAN, was_interrupted=BOOLEAN,

@@ -195,7 +195,7 @@ class WaitingDriver(NamedTuple):
     reported_ms: int = 0
 
 
-class Delivery(NamedTuple):
+class DeliveryReport(NamedTuple):
     """What one node reports about one recipient. Times are cluster time; 0: never."""
 
     recipient: str
@@ -248,7 +248,7 @@ State = (
     | WarningReport
     | Arrival
     | WaitingDriver
-    | Delivery
+    | DeliveryReport
     | EmptySlot
     | UnknownState
 )
@@ -265,7 +265,7 @@ def without_texts(state: State) -> State:
             return state._replace(sentence="", remedy="")
         case Arrival() | WaitingDriver():
             return state._replace(plate="", reading="")
-        case OfficeAddress() | MachineReport() | Delivery() | EmptySlot() | UnknownState():
+        case OfficeAddress() | MachineReport() | DeliveryReport() | EmptySlot() | UnknownState():
             return state
         case _:
             assert_never(state)

@@ -374,7 +374,7 @@ states: st.SearchStrategy[reports.State] = st.one_of(
         reports.WaitingDriver, numbers, texts, texts, codes, flags, walls, walls, flags, walls
     ),
     every_field(
-        reports.Delivery,
+        reports.DeliveryReport,
         *(codes, walls, walls, walls, texts, flags, walls, *[flags] * 4),
         every_field(SentDrivers, up_to(3, st.tuples(numbers, walls))),
     ),

@@ -56,7 +56,7 @@ STATES: tuple[reports.State, ...] = (
     reports.WarningReport("key", "Down", "Look", "lane_down", "up", ("AAAA", "BBBB")),
     reports.Arrival("AB1", True, "North", 10, 20, "A81"),
     reports.WaitingDriver(2, "AB1", "AB?", "misread", True, 30, 10, False, 40),
-    reports.Delivery(
+    reports.DeliveryReport(
         "hash", 1, 2, 3, "error", True, 4, False, True, False, True, SentDrivers(((2, 5),))
     ),
 )

@@ -19,7 +19,7 @@ from parkingd.protocol.wire.reports import (
     Arrival,
     CameraState,
     Certificate,
-    Delivery,
+    DeliveryReport,
     EmptySlot,
     EndpointState,
     MachineReport,
@@ -94,7 +94,7 @@ GOLDEN = [
         "00a6756e61626c65a3776879a0c2c2c39090c2a56f74686572c3",
     ),
     (
-        Delivery("hash", 1, 2, 3, "error", True, 4, False, True),
+        DeliveryReport("hash", 1, 2, 3, "error", True, 4, False, True),
         "dc001aa864656c6976657279a468617368c201a56572726f72020000c004a0a003a0a0a0c2c2c39090c3"
         "a0c2a001",
     ),
@@ -104,7 +104,7 @@ GOLDEN = [
         "6b00a96c616e655f646f776ea0a0c2c2c29090c2a27570",
     ),
     (
-        Delivery("hash", 1, sent_drivers=SentDrivers(((2, 5),))),
+        DeliveryReport("hash", 1, sent_drivers=SentDrivers(((2, 5),))),
         "dc001aa864656c6976657279a468617368c201a0000000c000a0a000a0a0a0c2c2c29090c2a3323a35c2a001",
     ),
     (
