@@ -7,7 +7,7 @@ the part that has asked.
 A question stays open until that part closes it. Neither an answer nor the timeout does that,
 because a poll has many answers, and a late answer may still be useful.
 
-memberlist has the same table for its probes: see `ackHandlers` in its `state.go`.
+HashiCorp's memberlist keeps the acknowledgements of its probes in such a table.
 """
 
 from collections.abc import Callable
