@@ -5,7 +5,7 @@ from copy import copy
 from itertools import product
 
 from parkingd.carpark.notifications.arrivals import WatchedArrivals
-from parkingd.carpark.operator.list_writes import ENTRIES_FULL, LIST_FULL
+from parkingd.carpark.operator.list_limits import ENTRIES_FULL, LIST_FULL
 from parkingd.client.errors import Error
 from parkingd.core.lot.devices import Recipient
 from parkingd.formats.documents.office import search_item

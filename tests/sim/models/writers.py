@@ -12,7 +12,7 @@ from itertools import product
 from random import Random
 from unittest.mock import patch
 
-from parkingd.carpark.operator import list_writes
+from parkingd.carpark.operator import list_limits, list_writes
 from parkingd.cli.commands import list_import
 from parkingd.formats.lists import known_plan
 from tests.sim.models import list_reference as model
@@ -263,7 +263,8 @@ def play(kind, seed, folder):
     with ExitStack() as patches:
         # Small requests let an import fail halfway.
         patches.enter_context(patch.object(list_import, "fits_request", lambda rows, _: rows < 3))
-        for module, (name, limit) in product((list_writes, known_plan), SMALL_LIMITS.items()):
+        modules = list_limits, list_writes, known_plan
+        for module, (name, limit) in product(modules, SMALL_LIMITS.items()):
             if kind == "crowded" and hasattr(module, name):
                 patches.enter_context(patch.object(module, name, limit))
         writers = Writers(kind, seed, folder)

@@ -979,6 +979,14 @@ def test_a_one_shot_command_loads_nothing_that_is_slow_to_load(
 
 
 @pytest.mark.slow
+def test_the_import_of_a_list_loads_no_part_of_a_node() -> None:
+    code = "import sys, parkingd.cli.commands.list_import; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    assert "parkingd.formats.lists.known_plan" in loaded
+    assert "parkingd.protocol.context.node_context" not in loaded
+
+
+@pytest.mark.slow
 def test_a_closed_output_pipe_is_not_an_error(server: RunningServer) -> None:
     server.node.rows = vehicle_rows(20_000)
     command = [sys.executable, "-c", PROGRAM, "vehicles", "--control", f"ipc://{server.path}"]

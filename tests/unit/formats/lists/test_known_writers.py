@@ -4,7 +4,7 @@ import msgpack
 import pytest
 
 from parkingd.carpark.api.command_parsing import parse_command
-from parkingd.carpark.operator import list_writes
+from parkingd.carpark.operator import list_limits, list_writes
 from parkingd.core.plates.normalization import REGION_MARK
 from parkingd.formats.lists import import_rows, known_plan
 from parkingd.protocol.values.limits import FRAME_BYTES_MAX
@@ -17,7 +17,8 @@ STAFF = {"group": "staff", "replace": True}
 
 
 def set_limit(monkeypatch, name, count):
-    for module in (list_writes, known_plan):
+    node_side = list_writes if name == "LISTED_MAX" else list_limits
+    for module in (node_side, known_plan):
         monkeypatch.setattr(module, name, count)
 
 
