@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from parkingd.cli.demo.car_park_day import Movement
 from parkingd.cli.demo.nodes import AGREE_S_MAX, NAMES, REQUEST_S_MAX, Nodes
-from parkingd.client.control.client import CODE_DAEMON_STOPPED
+from parkingd.client.control.codes import CODE_DAEMON_STOPPED
 from parkingd.client.errors import Error
 from parkingd.testing import LocalCluster, Unexpected
 

@@ -18,15 +18,13 @@ from pathlib import Path
 from typing import Any, Final
 
 from parkingd.client.control.choice import NodeChoice
-from parkingd.client.control.client import (
+from parkingd.client.control.client import ControlClient, Endpoint, timed_out
+from parkingd.client.control.codes import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
     CODE_NOT_PERMITTED,
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
-    ControlClient,
-    Endpoint,
-    timed_out,
 )
 from parkingd.client.control.retries import SAID, TRANSIENT, Retries, decided
 from parkingd.client.control.target import ONE_ADDRESS

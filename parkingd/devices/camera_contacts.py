@@ -5,7 +5,7 @@ from typing import Final
 
 from parkingd.carpark.api.reading_warnings import WARNING_NOTHING_RECORDED
 from parkingd.client.answers import Change, Decision, Entry, Exit
-from parkingd.client.control.client import CODE_DAEMON_STOPPED
+from parkingd.client.control.codes import CODE_DAEMON_STOPPED
 from parkingd.client.errors import Error
 from parkingd.client.records import answer_of
 from parkingd.core.remarks import code_of

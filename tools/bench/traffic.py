@@ -9,7 +9,7 @@ from random import Random
 from threading import Event
 from typing import Final
 
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON
+from parkingd.client.control.codes import CODE_DAEMON_STOPPED, CODE_NO_DAEMON
 from parkingd.client.errors import Error
 from tests.support.outcomes import outcome
 from tools.bench.cars import Row

@@ -12,7 +12,7 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.times import duration_s
 from parkingd.client.answers import Candidate, CandidateList, Invitation, Join, MemberList
-from parkingd.client.control.client import CODE_TIMED_OUT
+from parkingd.client.control.codes import CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.client.records import answer_to, as_document
 from parkingd.errors import UsageError

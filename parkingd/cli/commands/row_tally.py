@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session, local_document, report
 from parkingd.cli.text.error_text import message
 from parkingd.client.answers import ImportResult, SkippedRows
-from parkingd.client.control.client import CODE_USAGE
+from parkingd.client.control.codes import CODE_USAGE
 from parkingd.client.control.retries import SAID
 from parkingd.client.errors import Error
 from parkingd.client.records import as_document

@@ -11,7 +11,7 @@ from parkingd.cli.session.ctl_session import (
 )
 from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.client.answers import Wait
-from parkingd.client.control.client import CODE_NO_DAEMON
+from parkingd.client.control.codes import CODE_NO_DAEMON
 from parkingd.client.errors import Error
 from parkingd.client.operations.conventions import (
     CONDITION_FORMS,

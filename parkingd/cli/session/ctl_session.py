@@ -21,15 +21,13 @@ from parkingd.cli.text.flag_parser import did_you_mean
 from parkingd.cli.text.render import as_json, as_jsonl, as_table, as_tsv, in_colour
 from parkingd.cli.text.streams import write_error
 from parkingd.client.control.choice import NodeChoice
-from parkingd.client.control.client import (
+from parkingd.client.control.client import ControlClient, Endpoint, timed_out
+from parkingd.client.control.codes import (
     CODE_DAEMON_STOPPED,
     CODE_NO_DAEMON,
     CODE_NOT_PERMITTED,
     CODE_PROTOCOL_VERSION,
     CODE_TIMED_OUT,
-    ControlClient,
-    Endpoint,
-    timed_out,
 )
 from parkingd.client.control.retries import (
     SAID,

@@ -22,6 +22,13 @@ from pathlib import Path
 from stat import S_ISSOCK
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
+from parkingd.client.control.codes import (
+    CODE_DAEMON_STOPPED,
+    CODE_NO_DAEMON,
+    CODE_NOT_PERMITTED,
+    CODE_PROTOCOL_VERSION,
+    CODE_TIMED_OUT,
+)
 from parkingd.client.control.connection import ControlConnection
 from parkingd.client.errors import Error
 from parkingd.core.remarks import Coded
@@ -68,12 +75,6 @@ RECEIVE_FRAMES_MAX: Final = 16
 PATH_BYTES_MAX: Final = 107 if sys.platform == "linux" else 103
 """The operating system's limit on the length of a Unix socket path."""
 
-CODE_NO_DAEMON: Final = "no_daemon"
-CODE_DAEMON_STOPPED: Final = "daemon_stopped"
-CODE_NOT_PERMITTED: Final = "not_permitted"
-CODE_TIMED_OUT: Final = "timed_out"
-CODE_USAGE: Final = "usage"
-CODE_PROTOCOL_VERSION: Final = "protocol_version"
 
 _REQUEST_ID_UNKNOWN: Final = {
     f"{it}: unknown argument 'request'" for it in ("list_add", "token_add")

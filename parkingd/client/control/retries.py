@@ -10,12 +10,8 @@ from collections.abc import Callable, Container
 from typing import Final
 
 from parkingd.carpark.api.denials import UNDECIDED, WARNING_UNKNOWN_MODE, Denial
-from parkingd.client.control.client import (
-    CODE_DAEMON_STOPPED,
-    CODE_NO_DAEMON,
-    CODE_TIMED_OUT,
-    ControlClient,
-)
+from parkingd.client.control.client import ControlClient
+from parkingd.client.control.codes import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.formats.documents.document_values import Document
 

@@ -14,7 +14,8 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.client.control.choice import NodeChoice, choose
-from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED, Endpoint
+from parkingd.client.control.client import Endpoint
+from parkingd.client.control.codes import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.errors import Error
 from parkingd.errors import UsageError
 from parkingd.system.rundir import (

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from parkingd.client.answers import Finding
-from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
+from parkingd.client.control.codes import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.doctor import findings
 from parkingd.client.doctor.findings import CRITICAL, NOTE, UNKNOWN, finding
 from parkingd.client.errors import Error

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from operator import itemgetter
 from typing import Final
 
-from parkingd.client.control.client import CODE_TIMED_OUT
+from parkingd.client.control.codes import CODE_TIMED_OUT
 from parkingd.client.control.retries import TRANSIENT
 from parkingd.client.errors import Error
 from parkingd.client.operations.journal_pages import PAGE_EVENTS, JournalPage, JournalPages, Reader

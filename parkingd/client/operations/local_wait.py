@@ -5,7 +5,7 @@ from typing import Any, Final
 
 from parkingd.client.answers import Digest, Wait
 from parkingd.client.control.choice import NodeChoice
-from parkingd.client.control.client import CODE_TIMED_OUT
+from parkingd.client.control.codes import CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.client.records import amended, answer_to

@@ -2,7 +2,8 @@
 
 import pytest
 
-from parkingd.client.control.client import CODE_TIMED_OUT, timed_out
+from parkingd.client.control.client import timed_out
+from parkingd.client.control.codes import CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.client.operations.traffic_report import report
 from parkingd.formats.documents.document_values import envelope

@@ -16,7 +16,7 @@ from urllib.parse import quote
 import h11
 import msgpack  # type: ignore[import-untyped]
 
-from parkingd.client.control.client import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_NOT_PERMITTED
+from parkingd.client.control.codes import CODE_DAEMON_STOPPED, CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.control.remote.link import HttpLink
 from parkingd.errors import WireError
 from parkingd.formats.control.control_http import CONTENT_TYPE, PATH_PREFIX, take_frames

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from parkingd.client.control.client import CODE_NO_DAEMON, CODE_NOT_PERMITTED
+from parkingd.client.control.codes import CODE_NO_DAEMON, CODE_NOT_PERMITTED
 from parkingd.client.control.remote.http_connection import HttpConnection, RemoteNode
 from parkingd.client.control.remote.link import ApiAddress, HttpLink, parse_address, tls_context
 from parkingd.client.control.remote.probe import ANSWER_S, NodeProbe

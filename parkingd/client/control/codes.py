@@ -1,0 +1,10 @@
+"""The codes of the failures that a client raises or tells apart, over any transport."""
+
+from typing import Final
+
+CODE_NO_DAEMON: Final = "no_daemon"
+CODE_DAEMON_STOPPED: Final = "daemon_stopped"
+CODE_NOT_PERMITTED: Final = "not_permitted"
+CODE_TIMED_OUT: Final = "timed_out"
+CODE_USAGE: Final = "usage"
+CODE_PROTOCOL_VERSION: Final = "protocol_version"
