@@ -131,9 +131,11 @@ def new_enter_answer(
 
 
 def _key_at_owner(state: LotState, car: AskToEnter, key: str) -> str:
-    """The plate key under which the gate's owner has decided, if its answer names none. The owner
-    has then found no similar listed plate. This node may have found one, because one of the two
-    lacks a change of the list."""
+    """The plate key under which the gate's owner has decided, for an answer that names no key.
+
+    Such an answer means that the owner has found no similar listed plate. This node may have found
+    such a plate, if one of the two nodes lacks a change of the list.
+    """
     if misread_key(car.partial or car.plate, key) is None:
         return key
     if car.partial:

@@ -41,7 +41,7 @@ def reworded(source: str, text: str, /, **more: str | int) -> str:
 def about_field(field: str, text: str) -> str:
     """Attach the name of an argument or key to the sentence that refuses its value. The name
     becomes the value ``field``, and a sentence without a code gets ``invalid_value``. A sentence
-    about a key within the argument keeps that name."""
+    that already names a key within the argument stays unchanged."""
     if isinstance(text, Coded) and "field" in text.values:
         return text
     return reworded(text if code_of(text) else Coded(text, "invalid_value"), text, field=field)

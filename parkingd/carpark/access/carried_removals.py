@@ -20,7 +20,8 @@ META_CARRIED: Final = "carried_removals"
 
 
 def lacking_removals(events: Iterable[Event], lot: LotMetadata) -> dict[str, Event]:
-    """By register: the latest of these removals and erasures, unless the lot has a later one."""
+    """The latest of these removals and erasures for each register. A register is left out if the
+    lot has a later write to it."""
     found = {}
     for event in sorted(events, key=lambda it: it.time):
         if isinstance(event.body, Setting) and _is_removal(key := event.body.key):

@@ -217,7 +217,7 @@ def _name_refusal(current: Access, name: str, in_file: Iterable[Grant]) -> Failu
 
 
 def _unused_name(current: Access, name: str) -> str:
-    """Make this name unique by appending a number. It may be taken, for example by a token from
-    another machine's file."""
+    """Return this name, with a number appended if the name is taken. For example, a token from
+    another machine's file may have the same name."""
     numbered = (f"{name[: access.NAME_LENGTH_MAX - 5]}-{number}" for number in count(2))
     return next(it for it in chain((name,), numbered) if not named(current.grants.values(), it))

@@ -79,8 +79,8 @@ class CredentialConfirmation:
         )
 
     def _guarded(self) -> list[Dot]:
-        """The events that created a token or an account with another role than `lane`, even if it
-        was removed later."""
+        """The events that created a token or an account, except those with the role `lane`. Tokens
+        and accounts that were removed later are included."""
         return [
             (origin, seq)
             for key, (origin, seq, _, body) in self._shared.replica.state.metadata.access.items()

@@ -145,8 +145,8 @@ class FairShares:
             self._missed[member.name] = self._shared.replica_id, self._shared.disk.durable_seq
 
     def sample_free(self, now: Now) -> None:
-        """Record the free spaces before an input changes them. A timer would be too late: cars can
-        fill spaces at once that a member has just seen free."""
+        """Record the free spaces before an input changes them. A timer would be too late: a member
+        may see free spaces, and cars may fill them a moment later."""
         if self._shared.has_lot and not self._own_goodbye.is_in_force:
             self._sizes.sample_free(now)
 
@@ -188,8 +188,11 @@ class FairShares:
 
     def _follow_exits(self, member: Member, now: Now) -> None:
         """Raise a member's share by its part of the spaces that were freed since its last
-        heartbeat. The member may still hear this node, and so see the exits. It then uses that part
-        until it learns that this node does not hear it."""
+        heartbeat.
+
+        The member may still hear this node, and so see the exits. The member then uses those spaces
+        until it learns that its own messages do not arrive here.
+        """
         name, shared = member.name, self._shared
         division = self._divisions.get(name)
         if division is None:

@@ -84,8 +84,8 @@ class OpenedGates:
                 self._let_through(gate, now)
 
     def _pulsed_wait_ms(self, gate: int, now: Now) -> int:
-        """When the driver began to wait for whom a `gate pulse` has opened the barrier; 0 if no
-        such wait is open."""
+        """The time at which a driver began to wait, if a `gate pulse` has opened the barrier for
+        that driver. 0 if there is no such driver, or the wait has already ended."""
         shared = self._shared
         event = self._state.metadata.setting_event(pulse_key(gate))
         if event is None or not isinstance(pulse := event.body, Setting) or not pulse.request:

@@ -35,7 +35,8 @@ def quota_refusal(
 
 
 def places_to_share(state: LotState, car: PendingEnter, now_ms: int) -> int:
-    """The free places of this car's quotas, which the gate owners share (mode `local`).
+    """The number of free places in this car's quotas that the gate owners must share (mode
+    `local`).
 
     Each owner may be one car ahead of the others, so the first car of a quota needs no share. The
     places that unexplained exits have freed are given away one at a time.

@@ -132,8 +132,11 @@ class RepeatedEnters:
         return denied.plate if is_same and car.listed is None else None
 
     def refusal(self, car: PendingEnter, now: Now) -> Refusal | None:
-        """The refusal of a repeated reading, apart from the rules for its plate: its passage has
-        ended, or its corrected plate has no right to the space that the first reading took."""
+        """The refusal of a repeated reading, if any. The rules for its plate are not checked here.
+
+        A reading is refused if its passage has ended, or if its corrected plate has no right to the
+        space that the first reading took.
+        """
         state, stay = self._state, car.own_stay
         if stay is None:
             hint = "this car has since backed out or left; a new arrival needs a new passage id"

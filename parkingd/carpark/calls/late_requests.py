@@ -35,9 +35,12 @@ longer."""
 
 
 def late_deadline_ms(command: Command, now: Now) -> int | None:
-    """The new deadline of a request whose client may have given up; None if it must have no effect.
-    That includes a reading whose time of arrival is unknown, because it cannot be ordered against
-    later events."""
+    """The new deadline of a request whose client may have given up; None if the request must have
+    no effect.
+
+    A reading whose time of arrival is unknown gets None, because it cannot be ordered against later
+    events.
+    """
     if not isinstance(command, Reading):
         return None
     is_dated = command.asked_ms is not None or command.time_ms is not None

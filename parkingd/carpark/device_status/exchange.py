@@ -146,9 +146,11 @@ class ReportExchange:
                 self.put(slot, self._own_state(slot), now)
 
     def on_new_process(self, member: Member, before: Member) -> None:
-        """Handle the restart of a member, which then needs all reports again. After a rollback of
-        its disk it may repeat an incarnation and the versions of its reports, so its old reports
-        are dropped in that case."""
+        """Handle the restart of a member, which then needs all reports again.
+
+        If the member has the same incarnation as before, its old reports are dropped. That can
+        happen after a rollback of its disk, and the versions of its reports may then repeat too.
+        """
         for (node, _), slot in self._slots.items():
             for stored in slot.values():
                 stored.acknowledged.discard(member.name)

@@ -150,9 +150,11 @@ class LaneCheck:
             yield from self._openings.repeated_failures(gate, self._now)
 
     def _may_be_restart(self, gate: int, obstacle: _Obstacle) -> bool:
-        """Whether the obstacle may be only the restart of a device, while no driver waits. No node
-        sees the drivers while the broker is dead, and a broker restarts within seconds. So drivers
-        are assumed to wait if the lane is busy."""
+        """Whether the obstacle may be only the restart of a device, while no driver waits.
+
+        A broker restarts within seconds, but no node sees the drivers during that time. So if the
+        obstacle is the broker and the lane is busy, drivers are assumed to wait.
+        """
         if not obstacle.warning.may_be_restart or self._openings.has_just_failed(gate):
             return False
         if obstacle.cause == "broker" and self._openings.is_busy(gate, self._now):

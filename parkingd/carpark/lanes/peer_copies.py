@@ -31,7 +31,8 @@ class PeerCopies:
 
     def ask(self, effect: RequestEffect, now: Now) -> Dot | None:
         """Send this event to the peers, and return its dot; None if there is nothing to wait for.
-        A member or etcd has every event that this node has not stored as its own."""
+        Only an own event that this node has stored is sent: a member or etcd already has every
+        other event."""
         dot, replica = effect_dot(effect), self._shared.replica
         is_own = effect.origin == replica.id and effect.seq <= self._shared.disk.durable_seq
         if not (is_own and self.is_awaited(dot)):

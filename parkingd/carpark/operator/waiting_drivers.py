@@ -43,8 +43,8 @@ def dismiss_driver(shared: NodeContext, command: DismissDriver, now: Now) -> Cha
 
 
 def wait_ms(shared: NodeContext, command: DismissDriver | PulseGate, now: Now) -> int:
-    """When the driver whom the command names began to wait. If it names none, the driver at its
-    gate is meant. 0 if there is none."""
+    """The time at which the command's driver began to wait; 0 if there is no such driver. A command
+    that names no driver means the driver who waits at its gate."""
     now_ms = shared.clock.cluster_time_ms(now)
     line = shared.journal.gate_cars().waiting(command.gate, now_ms)
     denied_ms = command.denied_ms or 0

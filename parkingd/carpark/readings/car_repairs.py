@@ -242,8 +242,8 @@ def settle(
 
 
 def _previous_entry_ms(stays: Stays, stay: Stay) -> int | None:
-    """When the car came in before this stay replaced its earlier one, in wall milliseconds; None if
-    no request of the last day shows an earlier entry."""
+    """The time of the car's earlier entry, which this stay has replaced, in wall milliseconds. None
+    if no request of the last day shows an earlier entry."""
     left = max(
         [m.time for m in stays.tombstones_of(stay.plate) if m.time < stay.time],
         default=0,

@@ -86,8 +86,8 @@ class PassageRecording:
         return outcome if warnings == outcome.warnings else replace(outcome, warnings=warnings)
 
     def _partner_read(self, text: str, key: str) -> str | None:
-        """If a plate's exit was recorded under the tag of the same holder (``key``), or the
-        reverse: the key of what was read. Otherwise None."""
+        """The key of what was read, if the exit was recorded under another ``key`` of the same
+        holder: a tag for a plate, or a plate for a tag. Otherwise None."""
         reading = misread_key(text, key)
         if reading is None or reading in UNREAD_WORDS or is_tag(reading) == is_tag(key):
             return None

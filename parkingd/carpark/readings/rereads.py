@@ -92,8 +92,8 @@ class Rereads:
         may_lack_events: Callable[[], bool],
         may_miss_cars: Callable[[], bool],
     ) -> None:
-        """Begin without readings. The callbacks are the methods of `Readiness` with the same
-        names; `Parking` adds one case to the last."""
+        """Begin without readings. The callbacks are the methods of `Readiness` with the same names;
+        `Parking` adds one case to ``may_miss_cars``."""
         self._shared = shared
         self._state = shared.replica.state
         self._may_mint = may_mint
@@ -207,9 +207,9 @@ class Rereads:
         return event.origin, event.seq
 
     def _is_comparable(self, stay: Stay) -> bool:
-        """Whether this node's time can be compared with the time of this stay. It can if clocks
-        have agreed, or if this node has stamped the stay since it booted. Otherwise the local clock
-        may have been set back since the stay was stamped."""
+        """Whether this node's time can be compared with the time of this stay. That is possible if
+        clocks have agreed, or if this node has stamped the stay since it booted. Otherwise the
+        local clock may have been set back since the stay was stamped."""
         return self._shared.clock.was_agreed or self._shared.clock_offsets.of(stay) is not None
 
     def _is_in_doubt(self, known: Stay | Tombstone, now: Now) -> bool:

@@ -17,11 +17,11 @@ from parkingd.core.events.erased import (
 
 
 def plates_to_move(table: StayTable, keys: Iterable[str]) -> dict[str, str]:
-    """Plate -> erased key (the hash that replaces it), for each stored plate that has one of these
-    keys and is not yet stored under that key.
+    """Map each stored plate that has one of these erased keys (the hash that replaces the plate) to
+    that key. Plates that are already stored under their erased key are left out.
 
-    Unless `StayTable.plates_being_erased` names them, it hashes every stored plate: 0.1 s for
-    100,000.
+    Unless `StayTable.plates_being_erased` has the plates of all these keys, every stored plate is
+    hashed: 0.1 s for 100,000.
     """
     new, named = [key for key in keys if key not in table.erased], table.plates_being_erased
     if all(key in named for key in new):
@@ -51,7 +51,8 @@ def erase_records(table: StayTable, until: Until, to_move: Mapping[str, str]) ->
 
 def erase_requests(table: StayTable, keys: Iterable[str], known: Mapping[str, str]) -> None:
     """Replace the plates of these erased keys in the remembered request effects. ``known`` maps
-    plates to their keys. The plates of the effects are hashed only if it lacks a key."""
+    plates to their keys. The plates of the effects are hashed only if ``known`` lacks one of the
+    keys."""
     plates = set(known)
     if unknown := set(keys).difference(known.values()):
         plates.update(erased_among({effect.plate for effect in table.requests.values()}, unknown))

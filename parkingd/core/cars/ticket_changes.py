@@ -97,8 +97,11 @@ def edited(entries: Sequence[Ticket], row: Row, start_ms: int, now_ms: int) -> E
 
 
 def without_others(edit: Edit, row: Row) -> Edit:
-    """``--replace``: also remove the other entries of the written kind, except the blocks of files.
-    A row that gives only an end keeps the time before that end."""
+    """Apply ``--replace``: remove the other entries of the same kind (ticket or block) as the
+    written entry. Blocks that came from a file are kept.
+
+    If the row gives an end but no start, the other entries keep their time before that end.
+    """
     keeps_past = row.gives("until_ms") and not row.gives("from_ms")
     end_ms = row.ticket.end if keeps_past else 0
     kept = []
@@ -111,9 +114,11 @@ def without_others(edit: Edit, row: Row) -> Edit:
 
 
 def starting_at(entries: Sequence[Ticket], start_ms: int, now_ms: int) -> list[Ticket]:
-    """Find the entries that a request with this start means: those that begin at that time, or
-    else, for a past time, those that have begun. They are either blocks, or tickets of one
-    group."""
+    """Find the entries that a request with this start refers to: those that begin at that time. If
+    there are none and the time is in the past, it refers to the entries that have begun.
+
+    Raises ValueError unless all found entries are blocks, or all are tickets of one group.
+    """
     named = [it for it in entries if it.start == start_ms]
     if not named and start_ms <= now_ms:
         running = [it for it in entries if it.includes(now_ms)]
@@ -208,9 +213,12 @@ def checked(entry: Ticket) -> Ticket:
 
 
 def _pool(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket]:
-    """The entries that the row may match: those of its kind and group, beginning with the one that
-    decides at the row's start. A row matches a booking only if it names the booking's group, and an
-    expired ticket only if the group has no other."""
+    """The entries that the row may match: those of its kind and group. The entry that decides at
+    the row's start comes first.
+
+    A booking is included only if the row names the booking's group. An expired ticket is included
+    only if the group has no unexpired ticket.
+    """
     new = row.ticket
     kind = [it for it in entries if it.is_denied == new.is_denied and it.owner == PERSON]
     pool = [it for it in kind if not it.booked]
@@ -228,7 +236,8 @@ def _deciding_first(entries: Sequence[Ticket], row: Row, now_ms: int) -> list[Ti
 
 
 def _names(row: Row, entry: Ticket, now_ms: int) -> bool:
-    """Whether the row matches this entry of its `_pool`, by its start or by having none."""
+    """Whether the row matches this entry of its `_pool`. A row with a start matches the entries
+    with that start. Any other row matches the running entries and, if it merges, every ticket."""
     if row.ticket.start:
         return entry.start == row.ticket.start
     return entry.includes(now_ms) or (row.merges and not entry.is_denied)
@@ -252,9 +261,11 @@ def _named_by_file(pool: Sequence[Ticket], row: Row, now_ms: int) -> list[Ticket
 
 
 def _changed(entries: Sequence[Ticket], named: Sequence[Ticket], row: Row) -> Edit:
-    """Apply the row to the entries that it matches. A new end applies to the group of the first of
-    them: it shortens the tickets that end later, and otherwise extends the last ticket that begins
-    before it."""
+    """Apply the row to the entries that it matches (``named``).
+
+    A new end applies only to the group of the first matched entry. The tickets that end later are
+    shortened. If there are none, the last ticket that begins before the new end is extended.
+    """
     kept = [it for it in entries if it not in named]
     if not row.gives("until_ms"):
         return Edit(kept, [merged(it, row) for it in named])
@@ -277,8 +288,8 @@ def _cuts_two_groups(named: Sequence[Ticket], row: Row, now_ms: int) -> bool:
 
 
 def _with_kept_dates(row: Row, pool: Sequence[Ticket]) -> Row:
-    """Fill in the dates that a merging row omits from the first ticket of its pool. So a row that
-    only gives new terms from some day on does not make a ticket endless."""
+    """If a merging row omits a date, copy that date from the first ticket of ``pool``. Otherwise a
+    row that only gives new terms from some day on would make a ticket endless."""
     if not row.merges or not pool or row.ticket.is_denied:
         return row
     dates = {it: getattr(pool[0], it) for it in _DATES if not row.gives(it)}
@@ -310,8 +321,8 @@ def _new_entry(entries: Sequence[Ticket], pool: Sequence[Ticket], row: Row, now_
 
 
 def _no_dates(row: Row) -> tuple[str, ...]:
-    """The fields that the row omits, without the dates. For this row, an omitted date means that
-    there is none."""
+    """The fields that the row omits, except the dates. With this result as `Row.omitted`, a missing
+    date means no start or no end, and is not taken from another entry."""
     return tuple(it for it in row.omitted if it not in _DATES)
 
 

@@ -86,10 +86,11 @@ class AnonymousExits:
         return bool(self._assignment.free) and self._assignment.free[-1] > time
 
     def unexplained(self, visitors_taken: int) -> UnexplainedExits:
-        """The exits that have taken no car. ``visitors_taken`` is as in `settlement`.
+        """The exits that were assigned to no car. ``visitors_taken`` is as in `settlement`.
 
-        A replaced stay takes the earliest exit, which may be that of a delivery van. That does not
-        change the count, but the stay still explains the first unreadable exit of its window.
+        A replaced stay is assigned the earliest exit, which may be that of a delivery van. That
+        choice does not change the count. But here the stay still explains the first unreadable exit
+        in its `ExitWindow`.
         """
         surplus = Counter(self.after_count.surplus()[visitors_taken:])
         exits = self._history.anonymous if surplus else []

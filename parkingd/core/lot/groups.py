@@ -155,8 +155,8 @@ class GroupSpaces:
         limits: Mapping[str, tuple[str, int]],
         inside: Mapping[str, int],
     ) -> None:
-        """Begin with the (name, spaces) of the ``groups``, the (name, limit) of those with
-        ``limits``, and the number of their cars ``inside``. All keys are `group_key`."""
+        """Begin with three mappings whose keys are `group_key`. ``groups`` has (name, spaces),
+        ``limits`` has (name, limit), and ``inside`` has the number of cars inside."""
         self._groups = dict(groups)
         self.limits = dict(limits)
         self.inside = dict(inside)

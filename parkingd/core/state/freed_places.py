@@ -39,8 +39,9 @@ class MisreadCars:
         self._pairs: list[tuple[ExitWithoutStay, tuple[HybridTime, str]]] = []
 
     def find(self, queued: Sequence[QueuedCar], readable: Sequence[ExitWithoutStay]) -> set[str]:
-        """Find the plates of those cars that have left under a misreading. In time order, each exit
-        takes the oldest earlier car that it resembles, and that no other exit has taken."""
+        """Find the plates of the cars that have left with a misread plate. The exits are matched in
+        time order. Each gets the oldest unmatched car that came before it and has a similar
+        plate."""
         cars = {(it.came, it.plate) for it in queued} if readable else set()
         exits = set(readable[::-1][: PAIRS_MAX // max(1, len(cars))])
         new = chain(
@@ -70,7 +71,8 @@ class FreedPlaces:
     """The places of all groups with a limit, at one moment."""
 
     def __init__(self, groups: Mapping[str, LimitedGroup], exits: Sequence[HybridTime]) -> None:
-        """Share out the unreadable ``exits``, which must be sorted. ``groups`` is by group key."""
+        """Distribute the unreadable ``exits``, which must be sorted, among the groups. The keys of
+        ``groups`` are group keys."""
         self._groups, self._exits = groups, exits
         self._free_exits = list(exits)
         self._freed: Counter[str] = Counter()
@@ -98,8 +100,9 @@ class FreedPlaces:
     def has_place(self, key: str, own: QueuedCar | None) -> bool:
         """Whether an arriving car gets a place. ``own`` is its stay, if it counts as inside.
 
-        A car that is in the queue has evidently left, and so explains the first exit after its
-        arrival. If that exit has given its place away, the car needs another place.
+        A car that arrives while it is still in the queue must have left unrecognised. It is assumed
+        to have made the first exit after its earlier arrival. If that exit has already freed a
+        place for another car, this car needs a new place.
         """
         limit, cars = self._groups[key]
         if own is None or own not in cars:

@@ -228,8 +228,8 @@ class GroupCounts:
     def _update_queues(
         self, car: QueuedCar, quotas: tuple[QuotaKey, ...], *, is_added: bool
     ) -> None:
-        """Add the car to the queue of the first of these quotas, or remove it. In a permit, that
-        may change which car counts for its group."""
+        """Add the car to the queue of the first of these quotas, or remove it. If that quota is a
+        permit, this may change which of the permit's cars counts for its group."""
         if not quotas:
             return
         key = quotas[0]
@@ -246,16 +246,17 @@ class GroupCounts:
             self._queues[key] = queue
 
     def _count_permit(self, queue: CarQueue, *, is_added: bool) -> None:
-        """Add or remove the places that a shared permit takes in its groups. Its first car counts
-        towards the limit, and its first car with an entry in effect towards the reserved spaces."""
+        """Add or remove the places that a shared permit takes in its groups. The permit's first car
+        counts towards the group's limit. Its first car with an entry in effect counts towards the
+        reserved spaces."""
         if first := next(iter(queue.cars), None):
             self._update_queues(first, first.quotas[1:], is_added=is_added)
         if valid := next((car for car in queue.cars if car.group is not None), None):
             self._count(valid.slot, valid.group if is_added else None)
 
     def _count(self, slot: str, group: str | None, cars: int = 1) -> None:
-        """Count the cars with the plate key ``slot`` for this group, or for none, instead of for
-        their previous group."""
+        """Move the cars with the plate key ``slot`` from their previous group to this group. With
+        None, they count for no group."""
         if slot in self._counted:
             key, counted = self._counted.pop(slot)
             self._spaces.change_inside(key, -counted)

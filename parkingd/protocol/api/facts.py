@@ -250,7 +250,8 @@ class MachineChecked(NamedTuple):
 
 @frozen
 class LocalBarriers:
-    """The gates whose relay is attached to this machine. It replaces a replicated barrier here."""
+    """The gates whose relay is attached to this machine. At this node, such a relay replaces the
+    gate's barrier in the replicated settings."""
 
     gates: frozenset[int]
 

@@ -120,8 +120,8 @@ class NameConflicts:
             shared.outbox.send(sender.link, refusal.to_wire())
 
     def admitted(self, sender: Sender, *, is_answer: bool) -> None:
-        """Record that the sender keeps its name. A hello reply also shows that it accepts this
-        node's name; the sender of a plain hello may still reject it."""
+        """Record that the sender keeps its name. A hello reply also shows that the sender accepts
+        this node's name. After a plain hello, the sender may still reject that name."""
         shared = self._shared
         if is_answer:
             self.is_welcomed = True
@@ -135,7 +135,8 @@ class NameConflicts:
 
     def on_rival_hello(self, sender: Sender, hello: Hello, address: Address, now: Now) -> bool:
         """Handle a hello from another process with this node's name. Returns True if the hello
-        needs a reply. Only a reply proves that its sender still runs, so each dials the other."""
+        needs a reply. Only a reply proves that its sender still runs, so each of the two processes
+        dials the other."""
         shared = self._shared
         is_judge = shared.process < hello.process
         has_won = is_judge and self._outranks(hello, now)

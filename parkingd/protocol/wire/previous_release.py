@@ -513,9 +513,11 @@ class OldMembers(NamedTuple):
 
 
 def unchanged_entries(view: KeyEntries, wanted: Set[Ticket], now_ms: int) -> list[Listed]:
-    """The stored entries that can stay as they are in the wanted timeline. Two kinds cannot: an
-    entry that the old timeline has cut would regain its dates, and one from a fast clock could hide
-    a new one."""
+    """The stored entries that can stay as they are in the wanted timeline.
+
+    Two kinds of entries cannot stay. An entry that the old timeline has shortened would regain its
+    original dates. An entry that a fast clock has stamped could hide a new entry.
+    """
     stored = {it for it in view.stored if is_independent(it) or physical_ms(it.time) <= now_ms}
     return [it for it, ticket in view.applying if ticket in wanted and it in stored]
 
@@ -595,8 +597,11 @@ def _has_conflict(
 def _bookings_in_order(
     before: Sequence[Ticket], running: Sequence[Ticket], new: Sequence[Ticket]
 ) -> list[Ticket]:
-    """Sort the bookings by their right to a contested time. A new booking yields to other groups.
-    Within a group the later start comes first, and a cancelled booking returns its time."""
+    """Sort the bookings by their priority where their times overlap.
+
+    A new booking yields to the bookings of other groups. Within a group, the later start comes
+    first. The time of a cancelled booking returns to the other bookings that asked for it.
+    """
     bookings = [it for it in running if it.booked]
     gone = [it for it in before if it.booked and it not in running]
     for heir, freed in product(list(bookings), gone):

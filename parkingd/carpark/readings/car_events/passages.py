@@ -137,8 +137,8 @@ def place(state: LotState, message: PassageMessage) -> Placed | Failure:
 
 
 def _first_warning(stays: Stays, leg_ids: list[bytes], keep: Placed, note: RequestEffect) -> str:
-    """Rebuild the warning that this message got when it first came; empty if it began a leg.
-    ``note`` is the effect of the message's own id: see `note_message`."""
+    """Rebuild the warning that this message got when it first came; empty if the message began an
+    entry or exit. ``note`` is the effect of the message's own id: see `note_message`."""
     message, leg = keep.message, keep.leg
     assert message.request is not None
     assert leg is not None
@@ -211,8 +211,11 @@ def note_message(shared: NodeContext, placed: Placed, now: Now) -> None:
 
 
 def note_withdrawn(shared: NodeContext, leg: Leg) -> None:
-    """Record that this entry or exit (``leg``) is withdrawn. This is needed only if its stay or
-    tombstone came from another request, because the withdrawal itself names only that request."""
+    """Record that this entry or exit (``leg``) is withdrawn.
+
+    The withdrawal itself names only the request that created the stay or tombstone. So this note is
+    needed only if that request differs from the request of ``leg``.
+    """
     if leg.record is not None and id_of(leg.record) != leg.id:
         shared.replica.mint_at(removals.remembered_id(leg.plate, withdrawal_id(leg.id)), leg.time)
 

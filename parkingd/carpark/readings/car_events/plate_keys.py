@@ -70,7 +70,7 @@ def names_a_car(stays: Stays, key: str, request: bytes | None, *, is_entry: bool
 
 
 def other_keys(stays: Stays, key: str) -> list[str]:
-    """Other keys of the same plate and region, under which the same car may be inside: a node of
-    version 0.1.0 and a newer one have both recorded it."""
+    """The other keys of the same plate and region. A car is inside under two keys if a node of
+    version 0.1.0 and a newer node have both recorded it."""
     others = (without_region(key), *stays.spellings(without_region(key)))
     return [each for each in others if each != key and region_of(each) == region_of(key)]

@@ -173,8 +173,8 @@ class PreMergeState:
         return bool(theirs.upto(founder_of(lot))) and not has_written
 
     def is_brought(self, dot: Dot, set_ms: int) -> bool:
-        """Whether this write came with a new replica from another lot. It did not if a member has
-        merely taken a new id and set the value since the merge began."""
+        """Whether this write came with a new replica from another lot. False if the replica is only
+        a member with a new id, and has set the value since the merge began."""
         newcomer = self.new_replicas.get(dot[DOT_ORIGIN])
         join = self._metadata.names.get(dot[DOT_ORIGIN])
         if newcomer is None or not newcomer.events.contains(*dot):

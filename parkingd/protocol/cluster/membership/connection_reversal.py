@@ -59,8 +59,9 @@ class ConnectionReversal:
                 member.reach.on_dial_failed()
 
     def is_refusal_evidence(self, address: Address) -> bool:
-        """Whether a refused connection suggests that the member at this address has stopped. It
-        does not if the member has only ever dialled this node: a firewall may refuse for it."""
+        """Whether a refused connection suggests that the member at this address has stopped. False
+        if all connections so far were opened by the member, because the refusal may then come from
+        a firewall."""
         member = self._shared.members.at(address)
         if member is None:
             return True

@@ -64,8 +64,8 @@ class ExpectedMembers:
         self.asked_about = tuple(sorted(names)[:SUSPICIONS_MAX])
 
     def reached(self) -> list[Member]:
-        """The membership table without the forgotten members. An ephemeral node forgets itself
-        when it leaves, and stays listed."""
+        """The membership table without the forgotten members. An ephemeral node that has left is
+        included, although it has marked itself as forgotten."""
         is_forgotten = self._shared.replica.state.metadata.is_forgotten
         return [
             m

@@ -456,9 +456,11 @@ class Peering:
                     self.table.propose(Candidate(missing.address, f"from {name}"), now)
 
     def _keeps_address(self, member: Member, sender: Sender, now: Now) -> bool:
-        """Whether the member keeps its known address although this hello came from another one. It
-        does while its heartbeats arrive, unless the new address has answered and the known one
-        cannot be dialled."""
+        """Whether the member keeps its known address although this hello came from another address.
+
+        The known address stays while the member's heartbeats arrive. The exception: the new address
+        has answered, and the known one cannot be dialled.
+        """
         is_better = isinstance(sender.link, Address) and member.reach.return_route is not None
         return self._has_heartbeats(member, now) and not is_better
 

@@ -20,8 +20,9 @@ STEP_ROWS: Final = 500
 
 
 class Progress(NamedTuple):
-    """How far the stored totals go: they include the time before ``until_ms``, computed from the
-    lines up to these seqs. A stay is included once the line of its exit is."""
+    """How far the stored totals go. They cover the time before ``until_ms``, and were computed from
+    the journal lines up to these seqs. A stay is in the totals once the line of its exit has been
+    processed."""
 
     until_ms: int = 0
     own_seq: int = 0

@@ -70,8 +70,8 @@ def identity(line: SharedLine) -> tuple[int, int, int]:
 
 
 def merged_line(own: SharedLine, other: SharedLine, is_gone: IsGone, oldest_ms: int) -> SharedLine:
-    """Merge two versions of a journal line: ``own`` with the winning member name, time and verdict
-    (what the line counts). Returns the same object if nothing changes.
+    """Merge two versions of a journal line. Returns ``own`` with the winning member name, time and
+    verdict (what the line counts); the same object if nothing changes.
 
     A time before ``oldest_ms`` loses, because no node copies so old a line. Otherwise the time that
     was corrected more often wins, then the earlier one.

@@ -217,12 +217,13 @@ def _against(line: SharedLine, was_inside: bool | None, basis_ms: int) -> LineVe
 def _was_inside(
     line: SharedLine, by_replay: bool | None, last_ms: int, shared_since_ms: int
 ) -> bool | None:
-    """Whether the car was inside before this journal line. ``by_replay`` is the answer of the
-    previous line, which has the time ``last_ms``.
+    """Whether the car was inside before this journal line. ``by_replay`` is the answer according to
+    the previous line, which has the time ``last_ms``.
 
-    If nodes no longer share the previous line, the lines after it may be missing for good. What the
-    origin of this line knew then overrules the replay. An entry that is no longer shared either
-    adds no car in case of doubt, so that it loses a tie in `merging.merged_counts`.
+    If nodes no longer share the previous line, the lines after it may be missing permanently. In
+    that case, the knowledge of this line's origin overrules the replay. If this line is an entry
+    and is no longer shared too, it adds no car in case of doubt. It then loses a tie in
+    `merging.merged_counts`.
     """
     if last_ms >= shared_since_ms or default_more(line) == 0:
         return by_replay
@@ -295,8 +296,8 @@ class Twins:
         self._places: dict[str | None, int] = {}
 
     def among(self, lines: Sequence[SharedLine]) -> list[SharedLine]:
-        """Find the lines that repeat a request and were not known to, among these lines and those
-        of earlier calls. Calls must come in time order."""
+        """Find the lines that repeat a request and are not yet marked as repeats. The search covers
+        these lines and those of earlier calls. Calls must come in time order."""
         firsts, places, repeats = self._firsts, self._places, []
         for line in lines:
             place = places[line.plate] = places.get(line.plate, 0) + 1
