@@ -98,6 +98,7 @@ def _is_self(node: ast.expr) -> bool:
     return isinstance(node, ast.Name) and node.id == "self"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("package", ["node", "carpark", "protocol", "core"])
 def test_no_file_assigns_to_a_field_of_another_files_class(package: str) -> None:
     paths = sorted((PACKAGE / package).rglob("*.py"))
