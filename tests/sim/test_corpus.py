@@ -89,7 +89,7 @@ def test_a_seed_that_fails_anyway_does_not_catch_a_planted_fault(player: Player)
 def test_a_failure_in_strong_mode_is_reported_with_its_own_replay_command(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    def fail(seed: int) -> None:
+    def fail(seed: int, _digest: object) -> None:
         raise AssertionError(f"seed {seed} is not linearizable")
 
     monkeypatch.setattr(command.strong_mode, "play", fail)

@@ -35,7 +35,7 @@ def released_version(folder):
     for name in [it for it in sys.modules if it.partition(".")[0] == "parkingd"]:
         del sys.modules[name]
     sys.path.insert(0, str(folder))
-    version = importable_version()
+    version = importable_version(is_released=True)
     assert Path(version.known.__file__).is_relative_to(folder)
     return version
 

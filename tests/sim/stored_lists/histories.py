@@ -7,6 +7,8 @@ from importlib import import_module
 from itertools import count
 from types import SimpleNamespace
 
+from parkingd.protocol.replica.draft import Draft
+
 HOUR, DAY = 3_600_000, 86_400_000
 START_MS = 1_804_636_800_000
 KEYS = ("AB123", *(f"AB123\N{MODIFIER LETTER TRIANGULAR COLON}{it}" for it in "DF"))
@@ -20,12 +22,16 @@ _MODULES = {
     "hybrid": "core.time.hybrid",
     "errors": "errors",
 }
+_MODULES_OF_RELEASE = {"parsing": "protocol.api.command_parsing"}
 _ticks = count(1)
 
 
-def importable_version():
-    """The modules of the parkingd that Python finds now."""
-    return SimpleNamespace(**{it: import_module(f"parkingd.{_MODULES[it]}") for it in _MODULES})
+def importable_version(*, is_released=False):
+    """The modules of the parkingd that Python finds now, which is 0.8.0 or the working tree."""
+    paths = _MODULES | (_MODULES_OF_RELEASE if is_released else {})
+    version = SimpleNamespace(**{it: import_module(f"parkingd.{paths[it]}") for it in paths})
+    version.booked_period = version.terms.Booking if is_released else version.terms.BookedPeriod
+    return version
 
 
 def spellings(seed):
@@ -42,7 +48,10 @@ class Replica:
         members = [SimpleNamespace(name="old", level=8)] if is_beside_old else []
         self._known = version.known.KnownPlates(
             SimpleNamespace(
-                replica=SimpleNamespace(state=self.state, drafts=None, mint=self._mint),
+                # Version 0.8.0 reads `drafts`, and the working tree reads `draft`.
+                replica=SimpleNamespace(
+                    state=self.state, drafts=None, draft=Draft(), mint=self._mint
+                ),
                 members=SimpleNamespace(alive=lambda: members),
                 settings=SimpleNamespace(name="own"),
                 event_time_ms=lambda now_ms: now_ms,
@@ -62,9 +71,10 @@ class Replica:
         for origin, seq, time, body in list(events):
             if (origin, seq) not in self.events:
                 self.events[origin, seq] = [origin, seq, time, body]
-                listing = version.kinds.Listing(*body)
+                # As on the wire, a version ignores the fields that a later one has appended.
+                listing = version.kinds.Listing(*body[: len(version.kinds.Listing._fields)])
                 terms = version.terms.Terms(*listing.terms)
-                booking = terms.booking and version.terms.Booking(*terms.booking)
+                booking = terms.booking and version.booked_period(*terms.booking)
                 listing = listing._replace(
                     covers=tuple(map(tuple, listing.covers)),
                     terms=terms._replace(booking=booking, unknown=()),
