@@ -120,7 +120,7 @@ class Scheduler:
 
     def end_turn(self, now: Now) -> bool:
         """Run the tasks of `each_turn`. Returns False if there was no reason to run them."""
-        if not (self._has_input or self.is_polling):
+        if not (self._has_input or any(self._polled)):
             return False
         self._has_input = False
         self._run(self._each_turn, now)

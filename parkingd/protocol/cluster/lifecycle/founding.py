@@ -202,7 +202,8 @@ class Founding:
     def next_deadline(self, now_ms: int) -> int | None:
         """When the search for an existing lot ends, or when to check again which node should found
         the lot."""
-        if self._shared.lot is not None or self._ready_ms is None or self._shared.is_strong:
+        shared = self._shared
+        if shared.replica.lot is not None or self._ready_ms is None or shared.is_strong:
             return None
         return max(self._ready_ms + self._window_ms, now_ms + 100)
 

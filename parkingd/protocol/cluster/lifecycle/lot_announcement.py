@@ -15,18 +15,16 @@ class LotAnnouncement:
         self._gates = gates
         self._announced = self._shown()
 
-    def _is_current(self) -> bool:
-        """Whether the last announcement is still true."""
+    def send_if_changed(self, now: Now) -> None:
+        """Send a hello to the live members, which may have connected before this node had a lot."""
         lot, is_founding_announced = self._announced
         replica = self._shared.replica
         if is_founding_announced and lot is not None and lot is replica.lot:
             # The founding is on disk and stays there, unless an aborted snapshot removed it.
-            return replica.state.metadata.founding() is not None
-        return self._announced == self._shown()
-
-    def send_if_changed(self, now: Now) -> None:
-        """Send a hello to the live members, which may have connected before this node had a lot."""
-        if self._is_current():
+            is_current = replica.state.metadata.founding() is not None
+        else:
+            is_current = self._announced == self._shown()
+        if is_current:
             return
         self._announced = self._shown()
         self._gates.check_soon()
