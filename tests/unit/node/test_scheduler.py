@@ -55,6 +55,7 @@ def test_a_snapshot_suspends_the_tasks_that_need_the_whole_state(scheduler, snap
     scheduler.each_tick(runs.task("heartbeat"), lambda _: 1_250)
     scheduler.each_second(runs.task("clock"), while_joining=True)
     scheduler.each_second(runs.task("expiry"))
+    assert scheduler.next_deadline(0) == 1_010
     snapshots.is_joining = True
     scheduler.tick(at(1_000))
     assert (runs, scheduler.next_deadline(1_000)) == (["heartbeat", "clock"], 1_250)
@@ -81,6 +82,8 @@ def test_a_turn_without_input_runs_only_while_a_request_polls(scheduler):
     assert not scheduler.is_idle
     scheduler.next_deadline(0)
     assert scheduler.is_idle
+    scheduler.expect_effects()
+    assert (scheduler.is_idle, scheduler.end_turn(at(0))) == (False, True)
     waits.append("wait")
     assert (scheduler.is_idle, scheduler.end_turn(at(0))) == (False, True)
-    assert runs == ["cars", "cars", "waits"]
+    assert runs == ["cars", "cars", "cars", "waits"]

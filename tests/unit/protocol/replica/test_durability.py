@@ -2,14 +2,15 @@
 
 import pytest
 
-from parkingd.core.events.kinds import Enter, Event, Join
+from parkingd.core.events.kinds import Enter, Event, Exit, Found, Join
 from parkingd.core.time.hybrid import from_ms
 from parkingd.protocol.api.effects import Persist, StoredState
 from parkingd.protocol.api.settings import NodeSettings
 from parkingd.protocol.replica.durability import EMPTY_BATCHES_MAX, GARBAGE_MAX, DiskState
-from parkingd.protocol.replica.meta_rows import META_LOT, META_LOT_METADATA
+from parkingd.protocol.replica.meta_rows import META_EARLY, META_LOT, META_LOT_METADATA, pack_early
 from parkingd.protocol.replica.replica import META_JOIN_KNOWN, Replica
 from parkingd.protocol.replica.saved_cells import Urgency
+from parkingd.protocol.values.lines import MovedLines
 from parkingd.protocol.wire.codec import pack_event
 from parkingd.protocol.wire.messages import Run
 from tests.support.scripted import WALL_MS
@@ -138,3 +139,48 @@ def test_a_new_replica_id_starts_a_batch_and_has_no_known_join(replica, disk) ->
     assert batch.replica == 7
     assert META_JOIN_KNOWN not in dict(batch.meta)
     assert not disk.needs_batch
+
+
+def test_a_commit_covers_only_the_events_of_its_own_batch(replica, disk) -> None:
+    receive(replica, 1)
+    first = disk.take_batch()
+    receive(replica, 2)
+    second = disk.take_batch()
+    disk.on_committed(first.token, first.own_seq)
+    assert (disk.durable_vector, disk.is_commit_pending) == ({OTHER: 1}, True)
+    disk.on_committed(second.token, second.own_seq)
+    assert (disk.durable_vector, disk.is_commit_pending) == ({OTHER: 2}, False)
+
+
+def test_a_local_founding_is_durable_only_after_its_commit(replica, disk) -> None:
+    replica.mint(Found(b"lot", 10, 1, "local"), WALL_MS)
+    assert not disk.is_founding_durable
+    commit(disk)
+    assert disk.is_founding_durable
+
+
+def test_metadata_that_came_without_an_event_delays_replies(replica, disk) -> None:
+    replica.state.join_metadata([Event(OTHER, 1, from_ms(WALL_MS), Join("b", ephemeral=False))])
+    assert not disk.is_all_durable
+
+
+def test_an_expired_request_id_is_deleted_unless_it_was_used_again(replica, disk) -> None:
+    again, gone = b"a" * 16, b"g" * 16
+    replica.state.stays.unsaved.expire([again, gone])
+    replica.mint(Exit("KA1", 1, again), WALL_MS)
+    assert commit(disk).expired == (gone,)
+
+
+def test_a_removal_that_precedes_its_entry_is_saved(replica, disk) -> None:
+    event = Event(OTHER, 1, from_ms(WALL_MS), Exit("KA1", 1, None, covers=((3, 1),)))
+    replica.apply_run(Run(OTHER, 1, (pack_event(event),)))
+    assert dict(commit(disk).meta)[META_EARLY] == pack_early([(3, 1)])
+
+
+def test_an_erasure_in_the_log_and_moved_lines_are_each_worth_a_batch(replica, disk) -> None:
+    moved = (MovedLines(1, 1, OWN, 1_000),)
+    assert disk.take_batch(moved=moved).journal_moved == moved
+    receive(replica, 1)
+    (packed,) = commit(disk).runs[0].events
+    replica.unsaved_log.rewrite(OTHER, 1, packed)
+    assert commit(disk).rewritten == ((OTHER, 1, packed),)
