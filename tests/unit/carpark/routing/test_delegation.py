@@ -319,3 +319,32 @@ def test_in_mode_strong_a_second_reading_keeps_its_stay_while_a_request_is_deleg
     a.observe(StorageRecovered())
     assert stage.waiting(DelegatedRequest)
     assert a.track("KA1", REQUEST) == came
+
+
+def test_only_an_answer_that_comes_twice_counts_as_unasked(stage: Stage) -> None:
+    a, _ = stage.found("a", "b")
+    a.disk.fail("disk full")
+    stage.holds = (DelegatedAnswer,)
+    handle = a.submit(Track("KA1", 1, REQUEST))
+    (answer,) = stage.waiting(DelegatedAnswer)
+    before = a.node.counters["answers_unasked"]
+    stage.deliver(answer, keep=True)
+    assert isinstance(a.answer(handle), Entry)
+    assert a.node.counters["answers_unasked"] == before
+    stage.deliver(answer)
+    assert a.node.counters["answers_unasked"] == before + 1
+
+
+def test_a_late_refusal_of_an_earlier_attempt_does_not_repeat_the_latest(stage: Stage) -> None:
+    a, b, _ = stage.found("a", "b", "c")
+    a.disk.fail("disk full")
+    stage.holds = (DelegatedRequest,)
+    a.submit(Track("KA1", 1, REQUEST))
+    stage.pass_ms(a.settings.forward_retry_ms)
+    first, second = stage.waiting(DelegatedRequest)
+    assert (first.target, second.target) == ("b", "c")
+    b.observe(StorageFailed("disk full"))
+    stage.deliver(first)
+    stage.deliver_all()
+    assert b.has_sent(DelegatedAnswer)
+    assert stage.waiting(DelegatedRequest) == [second]
