@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from parkingd.cli.install.machine import CONFIG, COOKIE, CURRENT, USER
-from parkingd.cli.install.sources import service_source
+from parkingd.cli.install.unit import Unit
 from parkingd.errors import ConfigError
 
 
@@ -16,7 +16,8 @@ def inspect_service(flag: str) -> int:
         raise ConfigError("only root can read the settings of this machine's service", hint)
     print(f"parkingd: note: this is about the service, with {CONFIG}", file=sys.stderr)
     try:
-        environ = {"PATH": os.environ.get("PATH", os.defpath), **service_source().environ}
+        environ = {name: it.value for name, it in Unit().variables.items()}
+        environ |= {"PATH": os.environ.get("PATH", os.defpath), "PARKINGD_COOKIE_FILE": str(COOKIE)}
         if flag == "--check-config":  # systemd provides these two only while the service runs.
             environ["PARKINGD_RUNTIME_DIR"] = "/tmp/parkingd-check"
             environ |= {"PARKINGD_COOKIE": COOKIE.read_text("utf-8"), "PARKINGD_COOKIE_FILE": ""}

@@ -22,7 +22,6 @@ SYSTEMD_MIN: Final = 252
 ETC: Final = SERVICE_CONFIG.parent
 CONFIG: Final = SERVICE_CONFIG
 COOKIE: Final = ETC / "cookie"
-ENVIRONMENT: Final = ETC / "environment"
 DATA: Final = Path("/var/lib/parkingd")
 CURRENT: Final = INSTALLED_PROGRAM
 SYSUSERS: Final = Path("/etc/sysusers.d/parkingd.conf")

@@ -12,7 +12,8 @@ from pathlib import Path
 from typing import Final
 
 import parkingd
-from parkingd.cli.install.machine import ENVIRONMENT, LOCK, SERVICE, property_of, run
+from parkingd.cli.install.machine import LOCK, SERVICE, property_of, run
+from parkingd.cli.install.unit import Unit
 from parkingd.client import CarPark, Error
 from parkingd.errors import ConfigError
 from parkingd.system.service import SERVICE_CONFIG
@@ -36,7 +37,7 @@ def is_active(unit: str = SERVICE) -> bool:
 
 def has_unread_settings(control: Path) -> bool:
     """Whether the settings were edited after the running node created its control socket."""
-    edited = (it.stat().st_mtime for it in (SERVICE_CONFIG, ENVIRONMENT) if it.exists())
+    edited = (it.stat().st_mtime for it in (SERVICE_CONFIG, *Unit().files) if it.exists())
     return control.exists() and max(edited, default=0) > control.stat().st_mtime
 
 

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import os
 import pwd
+import re
 import secrets
 import socket
 from collections.abc import Iterator, Mapping
@@ -15,7 +16,7 @@ from parkingd.cli.install.machine import (
     CONFIG,
     COOKIE,
     DATA,
-    ENVIRONMENT,
+    DROP_IN,
     ETC,
     PRIVATE,
     USER,
@@ -23,6 +24,7 @@ from parkingd.cli.install.machine import (
     is_hidden,
 )
 from parkingd.cli.install.sources import ConfigSource, Flags, InstallRequest
+from parkingd.cli.install.unit import Unit
 from parkingd.config import Config, load_config
 from parkingd.config.invited import SHARED_KEYS
 from parkingd.config.layers import environment_layer
@@ -35,7 +37,7 @@ from parkingd.daemon.preflight import (
     refuse_mistakes_of_founder,
 )
 from parkingd.daemon.version_check import is_first_start, refuse_outdated_members
-from parkingd.errors import ConfigError, UsageError
+from parkingd.errors import ConfigError, LocalError, UsageError
 from parkingd.peers.discovery.local import FILE_BYTES_MAX, SUFFIX, AddressFile
 from parkingd.peers.secrets.invitation import DEFAULT_PORT, InvitationContent, read_invitation
 from parkingd.peers.secrets.keys import (
@@ -99,7 +101,7 @@ class ServiceSettings:
         self._cookie = self._find_cookie()
         self._overridden = environment_layer(source.environ)[0] if source.is_service else {}
         self.values = _explicit(config)
-        self._refuse_ineffective(request)
+        self._refuse_ineffective(request, source.set_in)
         replaced = source.daemon or next(iter(find_daemons([SYSTEM_DIR], None)), None)
         self.replaced = replaced
         """The running daemon that the service replaces."""
@@ -109,6 +111,8 @@ class ServiceSettings:
         )
         self._copies = list(self._copy_named_files())
         self.backup_dir = self._backup_dir(request.uid)
+        if source.is_service and DROP_IN.exists():  # Otherwise the user is still to be created.
+            self._require_readable_files()
         if self.invitation is not None:
             _check_inviter(self.invitation)
         if is_first_start(at_start):
@@ -208,7 +212,7 @@ class ServiceSettings:
             raise ConfigError(what, "give its file with --cookie-file")
         return secrets.token_hex(COOKIE_RANDOM_BYTES) if found is None else found.text
 
-    def _refuse_ineffective(self, request: InstallRequest) -> None:
+    def _refuse_ineffective(self, request: InstallRequest, set_in: Mapping[str, Path]) -> None:
         config = self.config
         if config.data_dir is None:
             raise UsageError(
@@ -217,7 +221,8 @@ class ServiceSettings:
             )
         for key in self._overridden:
             if self.values.get(key) != self._old.get(key):
-                raise UsageError(f"{ENVIRONMENT} sets {BY_KEY[key].environment}", "change it there")
+                variable = BY_KEY[key].environment
+                raise UsageError(f"{set_in[variable]} sets {variable}", "change it there")
         lot = None
         if request.restore is None:
             lot = stored_lot(config.data_dir, cluster=config.cluster, name=config.name)
@@ -265,10 +270,18 @@ class ServiceSettings:
             if address.port not in freed_ports:
                 _require_free(key, address)
 
+    def _require_readable_files(self) -> None:
+        """Check the files that the installer does not write. Root has read them so far, but the
+        service has fewer rights, and its earlier version would not start again either."""
+        named = [it for key, it in self.values.items() if _is_file(key) and isinstance(it, Path)]
+        unit, written = Unit(), {it.path for it in self.files()}
+        for path in (it for it in (CONFIG, *named) if it not in written):
+            unit.require_readable(path)
+
     def _copy_named_files(self) -> Iterator[PathState]:
         """Yield a copy in /etc/parkingd of each file that a setting names, and update `values`."""
         for key, value in self.values.items():
-            if key in BY_KEY and BY_KEY[key].metavar == "FILE" and value != self._old.get(key):
+            if _is_file(key) and value != self._old.get(key):
                 assert isinstance(value, Path)
                 self.values[key] = copy = ETC / key.replace("_", "-")
                 yield PathState(copy, value.read_bytes(), PRIVATE)
@@ -302,9 +315,20 @@ class ServiceSettings:
         return folder
 
 
+def _is_file(key: str) -> bool:
+    return key in BY_KEY and BY_KEY[key].metavar == "FILE"
+
+
 def _loaded(source: ConfigSource) -> Config:
-    with contextlib.chdir(source.folder):
-        return load_config(source.flags, source.environ, config_file=source.config_file)
+    """The configuration. An error about a variable also names the file that sets it."""
+    try:
+        with contextlib.chdir(source.folder):
+            return load_config(source.flags, source.environ, config_file=source.config_file)
+    except LocalError as error:
+        named = (it for it in re.findall(r"\w+", str(error)) if it in source.set_in)
+        places = (f"{source.set_in[it]} sets {it}" for it in named)
+        error.hint = "; ".join(filter(None, (error.hint, *places)))
+        raise
 
 
 def _explicit(config: Config) -> dict[str, object]:

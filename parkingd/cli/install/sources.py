@@ -5,7 +5,6 @@ its process. A stopped trial has left only its data directory.
 """
 
 import os
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -13,7 +12,8 @@ from typing import NamedTuple
 
 import parkingd
 from parkingd.cli.grammar.daemon_flags import daemon_parser, given_flags
-from parkingd.cli.install.machine import CONFIG, COOKIE, DATA, ENVIRONMENT
+from parkingd.cli.install.machine import CONFIG, DATA
+from parkingd.cli.install.unit import Unit
 from parkingd.config.layers import environment_layer, file_layer
 from parkingd.config.options import FILE_VARIABLE
 from parkingd.errors import ConfigError, UsageError
@@ -55,6 +55,8 @@ class ConfigSource:
     daemon: RunningDaemon | None = None
     """The running trial."""
     notes: tuple[str, ...] = ()
+    set_in: Mapping[str, Path] = field(default_factory=dict)
+    """The file that sets each variable of the service."""
 
     def values(self) -> dict[str, object]:
         """The settings that are given in any way, without validation."""
@@ -99,17 +101,13 @@ def find_source(request: InstallRequest) -> ConfigSource:
 
 def service_source() -> ConfigSource:
     """The settings with which the unit starts the daemon."""
-    environ = {
-        "PARKINGD_DATA_DIR": str(DATA),
-        "PARKINGD_RUNTIME_DIR": str(SYSTEM_DIR),
-        "PARKINGD_COOKIE_FILE": str(COOKIE),
-    }
-    lines = ENVIRONMENT.read_text(encoding="utf-8").splitlines() if ENVIRONMENT.exists() else []
-    for line in lines:
-        variable, _, value = map(str.strip, line.partition("="))
-        if variable.startswith("PARKINGD_"):
-            environ[variable] = " ".join(shlex.split(value)) if value[:1] in "\"'" else value
-    return ConfigSource({}, environ, str(CONFIG) if CONFIG.exists() else None, is_service=True)
+    unit = Unit()
+    ours = {name: it for name, it in unit.variables.items() if name.startswith("PARKINGD_")}
+    # A credential exists only while the service runs, so its source takes its place.
+    environ = {name: unit.credentials.get(it.value, it.value) for name, it in ours.items()}
+    file = str(CONFIG) if CONFIG.exists() else None
+    set_in = {name: it.file for name, it in ours.items()}
+    return ConfigSource({}, environ, file, is_service=True, set_in=set_in)
 
 
 def _choose(nodes: list[tuple[str, str]], wanted: Mapping[str, object]) -> tuple[str, str] | None:

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from parkingd.cli.install import program, removal, settings, shared_address, sources, summary
+from parkingd.cli.install import program, removal, settings, shared_address, sources, summary, unit
 from parkingd.cli.install.command import install_parser
 from parkingd.cli.install.kept_files import KeptFiles
 from parkingd.cli.install.machine import PathState, Step
@@ -229,7 +229,7 @@ def test_a_purge_asks_without_an_identity_whenever_there_is_data_to_lose(
     monkeypatch.setattr(removal, "DATA", tmp_path / "data")
     monkeypatch.setattr(removal, "ETC", tmp_path / "etc")
     monkeypatch.setattr(sources, "CONFIG", tmp_path / "etc/parkingd.toml")
-    monkeypatch.setattr(sources, "ENVIRONMENT", tmp_path / "etc/environment")
+    monkeypatch.setattr(unit, "FOLDERS", (tmp_path,))
     monkeypatch.setattr(removal, "find_daemons", lambda *_: [])
     monkeypatch.setattr(removal.shared_address, "removal", lambda: [Step("no question", print)])
     monkeypatch.setattr(sys, "stdin", io.StringIO(f"{name}\n"))
@@ -248,6 +248,26 @@ def test_only_a_file_that_gets_another_content_is_kept(tmp_path: Path) -> None:
             step.run()
     assert PathState.read(tmp_path / "other.replaced-1")[1:] == (b"first", 0o600)
     assert not list(KeptFiles(wanted).steps())
+
+
+def test_the_variables_of_the_service_follow_the_rules_of_systemd(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(unit, "FOLDERS", (tmp_path / "lib", tmp_path / "etc"))
+    files = {
+        "etc/parkingd.service": "Environment=PARKINGD_CLEARED=1\nLoadCredential=cookie:/c",
+        "lib/parkingd.service.d/a.conf": "Environment=\nEnvironment=PARKINGD_A=%S PARKINGD_B=1",
+        "lib/parkingd.service.d/b.conf": "Environment=PARKINGD_HIDDEN=1",
+        "etc/parkingd.service.d/b.conf": f"EnvironmentFile={tmp_path}/env\nEnvironmentFile=-/gone\n"
+        'Environment=PARKINGD_B=2 OTHER=1 \\\n "PARKINGD_C=5 %%" PARKINGD_D=%d/cookie',
+        "env": "PARKINGD_B = 'x y'\n#PARKINGD_A=1\nPARKINGD_E=it's",
+    }
+    for path, text in files.items():
+        PathState(tmp_path / path, text.encode()).write()
+    source = sources.service_source()
+    found = {name.removeprefix("PARKINGD_"): it for name, it in source.environ.items()}
+    assert found == {"A": "/var/lib", "B": "x y", "C": "5 %", "D": "/c", "E": "it's"}
+    assert source.set_in["PARKINGD_B"] == tmp_path / "env"
 
 
 def test_the_examples_of_the_help_parse() -> None:
