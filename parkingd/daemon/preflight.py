@@ -41,6 +41,7 @@ from parkingd.peers.secrets.keys import (
     weak_cookie_warnings,
 )
 from parkingd.storage.disk.data_dir import DATABASE_FILE, check_data_dir
+from parkingd.storage.state.database import require_sqlite
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.permissions import require_writable_directory
 from parkingd.system.rundir import check_runtime_dir
@@ -63,6 +64,7 @@ class Preflight:
 def check_machine(config: Config, files: CredentialFiles | None = None) -> Preflight:
     """Check the addresses, files and directories that a start needs. The credential files
     are added to ``files``."""
+    require_sqlite()
     check_runtime_dir(config.control_path)
     warnings = check_missing_record(config)
     cookie = preview_cookie(cookie_sources(config), config.join)

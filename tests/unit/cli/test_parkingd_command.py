@@ -171,6 +171,14 @@ def test_check_config_reports_a_valid_configuration_and_writes_nothing(
     assert list(tmp_path.iterdir()) == []
 
 
+def test_check_config_refuses_an_sqlite_that_is_too_old(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("sqlite3.sqlite_version_info", (3, 33, 9))
+    assert main(["--check-config"]) == 2
+    assert "needs SQLite 3.34 or later" in capsys.readouterr().err
+
+
 def test_check_config_warns_on_standard_error(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ):
