@@ -18,6 +18,7 @@ from parkingd.client.errors import Error
 from tests.system.upgrade.release import PREVIOUS
 from tools.bench import (
     arrivals,
+    beside_etcd,
     calls,
     comparison,
     cost,
@@ -68,6 +69,7 @@ ROWS: Final[dict[str, Measure]] = {
     "idlecpu": latency.measure_idle,
     "calls": calls.measure,
     "stream": stream.measure,
+    "etcd": beside_etcd.measure,
     "regulars": stream.measure_regulars,
     "import": importing.measure,
     "ctlimport": list_import.measure,
@@ -126,6 +128,7 @@ PAIRED: Final = (
     "idlecpu",
     "calls",
     "stream",
+    "etcd",
     "memory",
     "lane",
     "lanebusy",

@@ -5,7 +5,7 @@ the whole process, until the other nodes have all entries too.
 """
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import islice
 from typing import Final, NamedTuple
 
@@ -31,6 +31,14 @@ class Sample(NamedTuple):
     """Processor time per entry at the node that got the requests."""
     other_cpu_ms: float
     """Processor time per entry at each other node."""
+    total_cpu_ms: float
+    """Processor time per entry at all nodes."""
+
+    @classmethod
+    def of(cls, count: int, took_s: float, used_s: list[float]) -> Sample:
+        """``used_s``: the processor time of each node, first of the one that got the requests."""
+        at_node, *others = [1_000 * each / count for each in used_s]
+        return cls(count / took_s, at_node, sum(others) / len(others), at_node + sum(others))
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
@@ -75,24 +83,14 @@ class Entries:
     def run(self, depth: int, stream_s: float) -> Sample:
         """Keep ``depth`` requests in flight for ``stream_s``, or until no car is left."""
         before = [processor_s(node.pid) for node in self._nodes]
-        begun_s = time.monotonic()
-        for _ in range(depth):
-            self._ask()
-        count = in_flight = depth
-        while in_flight:
-            self._client.receive(time.monotonic() + ANSWER_S)
-            if time.monotonic() - begun_s < stream_s and self._ask():
-                count += 1
-            else:
-                in_flight -= 1
-        took_s = time.monotonic() - begun_s
+        count, took_s = keep_in_flight(depth, stream_s, self._ask, self._receive)
         self._inside += count
         for client in self._others:
             _wait_inside(client, self._inside)
         used = [
             processor_s(node.pid) - then for node, then in zip(self._nodes, before, strict=True)
         ]
-        return _sample(count, took_s, used)
+        return Sample.of(count, took_s, used)
 
     def _ask(self) -> bool:
         """Send the next entry. Returns False if no car is left."""
@@ -103,19 +101,33 @@ class Entries:
         self._client.send("track", {"plate": plate, "gate": gate, "request": request}, ANSWER_S)
         return True
 
+    def _receive(self) -> None:
+        self._client.receive(time.monotonic() + ANSWER_S)
+
+
+def keep_in_flight(
+    depth: int, stream_s: float, send: Callable[[], bool], receive: Callable[[], None]
+) -> tuple[int, float]:
+    """Send a request for each response, for ``stream_s`` or until ``send`` returns False. Returns
+    the number of responses, and the time until the last."""
+    begun_s = time.monotonic()
+    count = in_flight = sum(send() for _ in range(depth))
+    while in_flight:
+        receive()
+        if time.monotonic() - begun_s < stream_s and send():
+            count += 1
+        else:
+            in_flight -= 1
+    return count, time.monotonic() - begun_s
+
 
 def _wait_inside(client: ControlClient, count: int) -> None:
     end_wait(client, begin_wait(client, count, ANSWER_S), ANSWER_S)
-
-
-def _sample(count: int, took_s: float, used_s: list[float]) -> Sample:
-    at_node, *others = [1_000 * each / count for each in used_s]
-    return Sample(count / took_s, at_node, sum(others) / len(others))
 
 
 def _figures(row: str, title: str, depth: int, samples: list[Sample]) -> list[Figure]:
     kinds = (("entries", "/s"), ("CPU at the node", "ms"), ("CPU at each other node", "ms"))
     return [
         Figure(row, f"{title}, {depth} in flight: {what}", unit, values)
-        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=True)
+        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=False)
     ]

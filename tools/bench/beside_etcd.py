@@ -1,0 +1,84 @@
+"""Acknowledged entries beside etcd's acknowledged puts, with three members each.
+
+Both clusters run throughout, and take turns at each pipeline depth. The promises differ: etcd
+responds when two disks have the put, and parkingd when one disk has the entry. The puts go to
+etcd's leader, which is its fastest member.
+"""
+
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from statistics import median
+from typing import Final
+
+from tests.system.strong.etcd import EtcdCluster
+from tools.bench.cars import Row, cars
+from tools.bench.etcd_client import EtcdClient
+from tools.bench.figures import Figure, shown
+from tools.bench.processes import Lot, cpu_s
+from tools.bench.stream import ANSWER_S, DEPTHS, WARM_UP_S, Entries, Sample, keep_in_flight
+from tools.bench.strong_site import NAMES, etcd_cluster
+
+TURNS: Final = 3
+"""Pairs of turns in each run, at each depth. Short turns let a busy host hit both programs."""
+TURN_S: Final = 1.5
+TURN_QUICK_S: Final = 0.3
+
+type Pair = tuple[Sample, Sample]
+"""The samples of parkingd and of etcd."""
+
+
+def measure(runs: int, *, quick: bool) -> list[Figure]:
+    """Measure the rates and the processor times of both programs at every pipeline depth."""
+    turn_s = TURN_QUICK_S if quick else TURN_S
+    pairs: dict[int, list[Pair]] = {depth: [] for depth in DEPTHS}
+    for run in range(runs):
+        with etcd_cluster() as etcd, Lot() as lot, closing(Puts(etcd, cars(run))) as puts:
+            entries = Entries(lot.start_all(*NAMES), cars(run))
+            entries.run(max(DEPTHS), WARM_UP_S)
+            puts.run(max(DEPTHS), WARM_UP_S)
+            for depth in DEPTHS:
+                for _ in range(TURNS):
+                    pairs[depth].append((entries.run(depth, turn_s), puts.run(depth, turn_s)))
+    return [it for depth in DEPTHS for it in _figures(depth, pairs[depth])]
+
+
+class Puts:
+    """Sends one put for each car to the leader of etcd."""
+
+    def __init__(self, etcd: EtcdCluster, rows: Iterator[Row]) -> None:
+        leader = etcd.leader()
+        members = [leader, *(it for it in etcd.members if it is not leader)]
+        self._pids = [it.process.pid for it in members if it.process]
+        self._rows = rows
+        self._client = EtcdClient(leader.port, ANSWER_S)
+
+    def close(self) -> None:
+        """Close the connection."""
+        self._client.close()
+
+    def run(self, depth: int, stream_s: float) -> Sample:
+        """Keep ``depth`` puts in flight for ``stream_s``."""
+        before = [sum(cpu_s(it)) for it in self._pids]
+        count, took_s = keep_in_flight(depth, stream_s, self._put, self._client.receive)
+        used = [sum(cpu_s(it)) - then for it, then in zip(self._pids, before, strict=True)]
+        return Sample.of(count, took_s, used)
+
+    def _put(self) -> bool:
+        _, plate, gate, _, request = next(self._rows)
+        value = f"{gate} {time.time_ns() // 1_000_000} ".encode() + request
+        self._client.send_put(f"cars/{plate}".encode(), value)
+        return True
+
+
+def _figures(depth: int, pairs: list[Pair]) -> list[Figure]:
+    ours, theirs = zip(*pairs, strict=True)
+    rates = tuple(it.per_s / peer.per_s for it, peer in pairs)
+    costs = tuple(it.total_cpu_ms / peer.total_cpu_ms for it, peer in pairs)
+    return [
+        Figure("etcd", f"{depth} in flight: entries", "/s", tuple(it.per_s for it in ours),
+               f"etcd {shown(median(it.per_s for it in theirs))}"),
+        Figure("etcd", f"{depth} in flight: rate, of etcd's in the same pair", "x", rates, "1",
+               must=1, higher_is_better=True),
+        Figure("etcd", f"{depth} in flight: CPU of all members, of etcd's", "x", costs, "1"),
+    ]  # fmt: skip
