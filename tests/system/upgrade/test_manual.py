@@ -5,6 +5,7 @@ are stand-ins, and the car park has no shared address.
 """
 
 import os
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -16,11 +17,11 @@ import pytest
 
 from parkingd import __version__
 from tests import ROOT
-from tests.support.markdown import blocks, blocks_under
+from tests.support.markdown import blocks, blocks_under, inline
 from tests.support.polling import until
 from tests.system.deploy.temporary_root.clone import Clone
 from tests.system.deploy.temporary_root.machine import Machine, blank_machine
-from tests.system.upgrade.release import PREVIOUS, Release
+from tests.system.upgrade.release import COMMITS, PREVIOUS, Release
 
 pytestmark = [
     pytest.mark.skipif(os.geteuid() != 0, reason="a temporary root needs root"),
@@ -29,7 +30,7 @@ pytestmark = [
 
 PAGE: Final = ROOT / "docs/operate/upgrading.md"
 STEPS: Final = ("1. Back up each machine", "2. Upgrade each machine", "3. Check each machine")
-BACKUP: Final = "~/before-0.9.0.db"
+WAY_BACK: Final = "The way back"
 INSTALLERS_BACKUP: Final = "var/lib/parkingd/before-upgrade.db"
 MIGRATE: Final = f"""{sys.executable} -c '
 from pathlib import Path
@@ -102,7 +103,14 @@ def assert_both_have(site: list[Clone], version: str, expected: dict[str, object
 
 
 def test_every_block_of_the_page_is_under_a_heading_that_is_typed_below() -> None:
-    assert [block for it in STEPS for block in blocks_under(PAGE, it)] == blocks(PAGE, "bash")
+    assert [block for it in (*STEPS, WAY_BACK) for block in blocks_under(PAGE, it)] == blocks(
+        PAGE, "bash"
+    )
+
+
+def test_the_way_back_checks_out_the_previous_release() -> None:
+    named = {it for it in inline(PAGE) if re.fullmatch(r"git checkout [0-9a-f]+", it)}
+    assert named == {f"git checkout {COMMITS[PREVIOUS]}"}
 
 
 def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Release) -> None:
@@ -118,7 +126,7 @@ def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Rele
     one.type(back_up)
     two.type(back_up)
     two.machine.read("wait", "--for", "synced")
-    expected = record(two.machine)
+    expected = backed_up = record(two.machine)
     one.type("rm checked-out")  # This makes pip fail.
     assert one.type(install, status=1).count("\n") == 1
     one.check_out(sys.executable)
@@ -139,3 +147,13 @@ def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Rele
     expected = record(two.machine)
     install_on_each(previous.python)
     assert_both_have(site, PREVIOUS, expected)
+
+    install_on_each(sys.executable)
+    play(one.machine, ("list add KEPT1 --deny --until 2090-01-01", "track LOST6 1"))
+    stop, restore = blocks_under(PAGE, WAY_BACK)
+    for it in site:
+        it.type(stop)
+    for it in site:
+        it.check_out(previous.python)
+        it.type(restore)
+    assert_both_have(site, PREVIOUS, backed_up)
