@@ -14,9 +14,6 @@ from parkingd.config.options import OPTIONS
 
 WIDTH = 120
 
-_GENERAL_EXAMPLE = re.compile(rf"^{PROGRAM} \S+$| --json| -o | --request-id ")
-"""An example that shows nothing particular to its command."""
-
 _NO_DEFAULT = re.compile(r"; default: (none|all|any|always|no file|every car|only PLATE)$")
 """A default that only says that the flag is absent."""
 
@@ -61,8 +58,6 @@ def _entries(page: HelpPage) -> list[HelpEntry]:
 def _command(page: HelpPage, shared: Collection[HelpEntry]) -> Iterator[str]:
     yield f"### `{synopsis(page)}`"
     yield _prose(" ".join((page.summary, *(it.text for it in page.sections if it.text))))
-    if examples := [it.command for it in page.examples if not _GENERAL_EXAMPLE.search(it.command)]:
-        yield "\n".join(("```sh", *examples, "```"))
     if page.table:
         rows = [f"| `{name}` | {' | '.join(cells)} |" for name, *cells in settings(page.table)]
         yield "\n".join((f"| {' | '.join(page.table[0]).lower()} |", "|---" * 4 + "|", *rows))

@@ -137,7 +137,7 @@ def add_report_flags(parser: argparse.ArgumentParser) -> None:
         metavar="TIME",
         help="start at this time: 2h (ago), 3d, today, yesterday, 2026-08-01 or 2026-08-01T12:30;"
         " default: today, 30d with --by day, a year with --by month, or the first of the month with"
-        " --by group. Counts are kept for more than a year, and groups as long as the journal",
+        " --by group. Counts are kept for more than a year",
     )
     parser.add_argument(
         "--until", metavar="TIME", help="end at this time, in the same formats; default: now"

@@ -101,5 +101,5 @@ def add_completion(parser: argparse.ArgumentParser) -> None:
         choices=_Shells(SHELLS),
         help="bash, zsh or fish. For bash and zsh add this line to ~/.bashrc, or to ~/.zshrc"
         ' after compinit: eval "$(parkingd-ctl completion bash)". In zsh, load a saved script with'
-        " eval too, not with source. For fish, see the example above.",
+        " eval too, not with source. For fish: parkingd-ctl completion fish | source",
     )

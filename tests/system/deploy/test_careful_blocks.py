@@ -43,7 +43,6 @@ DESTRUCTIVE: Final = re.compile(
 )
 EXEMPT: Final = {
     "docs/operate/upgrading.md": "test_manual.py types every block",
-    "docs/reference/commands.md": "the examples of the help are no procedures",
     "docs/start/lane.md": "it writes only into a new temporary folder",
     "docs/start/trial.md": "it writes only a new temporary file",
 }
