@@ -6,6 +6,7 @@ status is 1 only if a run itself failed.
 
 import argparse
 import json
+import secrets
 import signal
 import sys
 import time
@@ -60,6 +61,7 @@ from tools.bench.drivers import row as drivers
 from tools.bench.figures import BenchError, Figure, Unavailable, table
 from tools.bench.processes import Lot
 from tools.bench.small_machine import row as small_machine
+from tools.bench.verbs import row as verbs
 from tools.bench.versions import TREE, VERSIONS, use
 
 Measure = Callable[..., list[Figure]]
@@ -107,6 +109,7 @@ ROWS: Final[dict[str, Measure]] = {
     "arrivals": arrivals.measure,
     "read": reading.measure,
     "command": reading.measure_command,
+    "verbs": verbs.measure,
     "remote": remote.measure,
     "scrape": scraping.measure,
     "office": office.measure,
@@ -175,6 +178,8 @@ def main() -> int:
         print(f"{name} ...", end=" ", file=sys.stderr, flush=True)
         try:
             measure = partial(ROWS[name], quick=args.quick)
+            if name == verbs.ROW:
+                measure = partial(measure, seed=args.seed, only=args.requests)
             if args.compare:
                 pairs += comparison.compare(partial(measure, 1), args.compare, runs)
             else:
@@ -229,6 +234,18 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument("--quick", action="store_true", help="one short run each, fewer cars")
     parser.add_argument("--directory", type=Path, help="parent of the daemons' data directories")
     parser.add_argument("--profile", type=Path, help="profile the daemons' loops into this folder")
+    parser.add_argument(
+        "--seed",
+        type=int,
+        default=secrets.randbelow(10**6),
+        help="the seed of the data in the row verbs; default: a random one",
+    )
+    parser.add_argument(
+        "--requests",
+        default="",
+        metavar="PATTERN",
+        help="in the row verbs, time only the requests whose names match this regular expression",
+    )
     versions = parser.add_mutually_exclusive_group()
     versions.add_argument(
         "--release",

@@ -1,0 +1,1 @@
+"""The row ``verbs``: every verb through every interface, at a usual site and at a large one."""
