@@ -7,12 +7,15 @@ The counts hold only changes, not the occupancy before the first quarter. Occupa
 computed backwards from the number of cars inside now.
 """
 
-from collections.abc import Mapping, Sequence
+import math
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
+from itertools import pairwise
 from typing import Any, Final, NamedTuple
 
-from parkingd.formats.documents.car_events import MOVES
+from parkingd.formats.documents.car_events import HOUR_MS, MOVES
 from parkingd.formats.documents.document_values import midnight_ms, ms_of
 from parkingd.formats.documents.quarters import GateCount, Quarters
 from parkingd.protocol.api.event_types import DENIED, QUARTER_MS
@@ -92,56 +95,45 @@ def counted(
     ``inside``: the current occupancy. ``quarters`` must cover ``since`` until now, in any order.
     """
     calendar = _Calendar(by, zone)
-    periods: dict[datetime, ReportPeriod] = {}
+    periods: list[ReportPeriod] = []
     begins = calendar.begin(since)
     while begins < until:
-        periods[begins] = ReportPeriod(begins)
+        periods.append(ReportPeriod(begins))
         begins = calendar.next(begins)
-    gates: dict[tuple[datetime, int], ReportPeriod] = {}
-    first = round(since.timestamp() * 1_000) // QUARTER_MS
+    starts_ms = [ms_of(it.begins) for it in periods]
+    # After a clock change by half an hour, the first half of an hour belongs to the hour before.
+    starts_ms[1:] = [max(start, before + HOUR_MS) for before, start in pairwise(starts_ms)]
+    shown = range(ms_of(since) // QUARTER_MS, math.ceil(until.timestamp() * 1_000 / QUARTER_MS))
+    gates: dict[tuple[int, int], ReportPeriod] = {}
     for count in quarters.gates:
-        begins = _time(count.quarter)
-        if count.quarter >= first and begins < until:
-            own = periods[calendar.begin(begins)]
-            own.add(count)
-            if each_gate:
-                key = own.begins, count.gate
-                gates.setdefault(key, ReportPeriod(*key)).add(count)
+        if count.quarter in shown:
+            place = bisect_right(starts_ms, count.quarter * QUARTER_MS) - 1
+            key = place, count.gate
+            if each_gate and key not in gates:
+                gates[key] = ReportPeriod(periods[place].begins, count.gate)
+            (gates[key] if each_gate else periods[place]).add(count)
     if each_gate:
         return [gates[key] for key in sorted(gates)]
-    level, newer = inside, until
+
+    def raise_peaks(first_ms: int, end_ms: int, level: int) -> None:
+        """Raise the peak of every period from ``first_ms`` to ``end_ms`` to at least ``level``."""
+        for it in periods[bisect_right(starts_ms, first_ms) - 1 : bisect_left(starts_ms, end_ms)]:
+            it.peak = max(it.peak, level)
+
+    level, newer_ms, end_ms = inside, ms_of(until), ms_of(begins)
     for quarter, more, rise in sorted(quarters.lot, reverse=True):
-        if quarter < first:
+        if quarter < shown.start:
             break
         before = level - more  # If a partition has made it negative, an earlier anchor undoes that.
-        begins, ends = _time(quarter), _time(quarter + 1)
-        if begins < until:
-            _fill(periods, calendar, ends, newer, level)
-            own = periods[calendar.begin(begins)]
-            own.peak = max(own.peak, max(0, before) + rise)
-            newer = begins
+        begins_ms, ends_ms = quarter * QUARTER_MS, (quarter + 1) * QUARTER_MS
+        if quarter in shown:
+            if ends_ms < end_ms:
+                raise_peaks(ends_ms, newer_ms, level)
+            raise_peaks(begins_ms, ends_ms, max(0, before) + rise)
+            newer_ms = begins_ms
         level = before
-    _fill(periods, calendar, since, newer, level)
-    return list(periods.values())
-
-
-def _fill(
-    periods: Mapping[datetime, ReportPeriod],
-    calendar: _Calendar,
-    first: datetime,
-    last: datetime,
-    level: int,
-) -> None:
-    """Raise the peak of every period from ``first`` to ``last`` to at least ``level``."""
-    begins = calendar.begin(first)
-    while begins < last:
-        periods[begins].peak = max(periods[begins].peak, level)
-        begins = calendar.next(begins)
-
-
-def _time(quarter: int) -> datetime:
-    """When this quarter of an hour began."""
-    return datetime.fromtimestamp(quarter * QUARTER_MS // 1_000, UTC)
+    raise_peaks(ms_of(since), newer_ms, level)
+    return periods
 
 
 class _Calendar(NamedTuple):

@@ -169,3 +169,11 @@ def test_a_month_begins_at_local_midnight_across_a_change_of_the_clocks() -> Non
         ("2026-03-01T00:00+01:00", 2, 3),
         ("2026-04-01T00:00+02:00", 1, 4),
     ]
+
+
+def test_a_clock_change_by_half_an_hour_moves_no_car_to_the_next_hour() -> None:
+    """On Lord Howe Island, 02:00 becomes 02:30 at 15:30 UTC."""
+    quarters = quarters_of([at("10-03T15:20", "entered"), at("10-03T15:35", "denied")])
+    bounds = {"since": moment("10-03T14:30"), "until": moment("10-03T16:00")}
+    periods = counted(quarters, HOUR, inside=1, zone=ZoneInfo("Australia/Lord_Howe"), **bounds)
+    assert [(it.begins.hour, it.entries, it.denied) for it in periods] == [(1, 1, 0), (2, 0, 1)]
