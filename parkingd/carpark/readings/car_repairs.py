@@ -198,7 +198,7 @@ class CarRepairs:
         A car that entered under this plate after the exit is not affected.
         """
         stays = self._state.stays
-        unmatched = find_unmatched(stays.requests, dot)
+        unmatched = find_unmatched(stays, dot)
         if unmatched is None:
             shown = f"{replica_hex(dot[DOT_ORIGIN])}:{dot[DOT_SEQ]}"
             hint = "`parkingd-ctl unmatched` lists the unmatched exits"

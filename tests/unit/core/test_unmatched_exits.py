@@ -2,6 +2,8 @@
 
 import pytest
 
+from parkingd.core.cars.request_retention import forget_requests, load_requests
+from parkingd.core.cars.stays import Stays
 from parkingd.core.cars.unmatched import (
     find_unmatched,
     likely_exit,
@@ -13,7 +15,7 @@ from parkingd.core.events.kinds import Removal
 from parkingd.core.events.records import Stay, StayExtra
 from parkingd.core.plates.normalization import unreadable_key
 from parkingd.core.time.hybrid import from_ms
-from parkingd.core.time.ids import dot_cause
+from parkingd.core.time.ids import HYBRID_MAX, dot_cause
 from tests.support.sites import dot, sites
 
 FIRST, SECOND, THIRD = (bytes([number]) * 16 for number in range(3))
@@ -54,8 +56,8 @@ def test_a_dot_finds_only_its_own_unmatched_exit():
     a.exit("KA1", FIRST)
     second, removal = a.exit("KB1", SECOND), a.mint(Removal("KC1", THIRD))
     requests = a.state.stays.requests
-    assert find_unmatched(requests, dot(second)) == (SECOND, requests[SECOND])
-    assert find_unmatched(requests, dot(removal)) is None
+    assert find_unmatched(a.state.stays, dot(second)) == (SECOND, requests[SECOND])
+    assert find_unmatched(a.state.stays, dot(removal)) is None
 
 
 @pytest.mark.parametrize(
@@ -82,3 +84,35 @@ def test_a_car_has_left_neither_before_it_came_nor_by_a_settled_exit():
     assert likely_exit(stays, stays.visible("KA1")) == (SECOND, stays.requests[SECOND])
     a.mint(Removal("KB1", settling_request(SECOND)))
     assert likely_exit(stays, stays.visible("KA1")) is None
+
+
+class Unwalkable(dict):
+    """A table that allows only lookups."""
+
+    __iter__ = items = values = None
+
+
+def test_the_search_for_a_misread_exit_does_not_walk_the_requests():
+    (a,) = sites(1)
+    stays = a.state.stays
+    a.enter("KAPI314")
+    a.exit("KAPI31", FIRST)
+    a.exit("MU907", SECOND)
+    a.enter("B1")
+    a.exit("B1", THIRD)
+    stays.requests = Unwalkable(stays.requests)
+    assert likely_exit(stays, stays.visible("KAPI314")) == (FIRST, stays.requests[FIRST])
+    assert unmatched_plates(a) == ["MU907", "KAPI31"]
+    assert list(stays.doubtful_exits) == [FIRST, SECOND]
+
+
+def test_an_unmatched_exit_is_loaded_and_expires_with_its_request():
+    (a,) = sites(1)
+    a.enter("KA1")
+    a.exit("KA1", FIRST)
+    a.exit("KB1", SECOND)
+    requests, loaded = a.state.stays.requests, Stays()
+    load_requests(loaded, list(requests), list(requests.values()))
+    assert list(loaded.doubtful_exits) == [SECOND]
+    forget_requests(loaded, HYBRID_MAX)
+    assert unmatched_exits(loaded, 0) == []
