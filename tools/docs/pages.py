@@ -27,7 +27,6 @@ from tools.docs import (
     verbs,
     version_copies,
     warning_table,
-    wire,
 )
 
 BEGIN = "<!-- made by python -m tools.docs -->\n"
@@ -82,7 +81,6 @@ MADE: dict[str, Callable[[], str]] = {
     ),
     "docs/reference/json.md": _inserted("docs/reference/json.md", objects.kinds),
     "docs/reference/verbs.md": _inserted("docs/reference/verbs.md", verbs.table),
-    "docs/internals/wire.md": _inserted("docs/internals/wire.md", wire.tables),
     "docs/reference/warnings.md": _inserted("docs/reference/warnings.md", warning_table.table),
     "docs/operate/upgrading.md": _inserted("docs/operate/upgrading.md", releases.table),
     "docs/images/top.svg": _picture,

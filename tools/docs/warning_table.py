@@ -1,7 +1,8 @@
 """The table of warnings in docs/reference/warnings.md."""
 
 import re
-from itertools import groupby
+from collections.abc import Iterable
+from itertools import groupby, starmap
 from string import Formatter
 from typing import Final
 
@@ -76,6 +77,9 @@ _OWN_EXAMPLES: Final[dict[str, dict[str, Value]]] = {
 _TIMED: Final = re.compile(r"\b(a minute|an hour|a day|50 cars|30 days)\b")
 """Matches the end of a warning that does not simply end with its repair."""
 
+_ON_SCREENS: Final = "Warnings that stay on the screens"
+"""Their reader has the remedy on that screen, so the page does not repeat it."""
+
 
 def placeholders(kind: WarningKind) -> set[str]:
     """The names of the values that the texts of this kind show."""
@@ -89,24 +93,33 @@ def example(kind: WarningKind) -> NodeWarning:
     return kind.of(**{name: values[name] for name in placeholders(kind)})
 
 
+def _end(kind: WarningKind) -> str:
+    return f" It ends when {kind.end[0].lower()}{kind.end[1:]}" if _TIMED.search(kind.end) else ""
+
+
 def _row(kind: WarningKind) -> str:
-    text = example(kind).text
     remedy = kind.remedy.format_map(example(kind).values).replace("](", "](../")
-    if _TIMED.search(kind.end):
-        remedy += f" It ends when {kind.end[0].lower()}{kind.end[1:]}"
-    return f"| `{kind.code}`: {text} | {remedy} |"
+    return f"| `{kind.code}`: {example(kind).text} | {remedy}{_end(kind)} |"
+
+
+def _item(kind: WarningKind) -> str:
+    return f"- `{kind.code}`: {example(kind).text.removesuffix('.')}.{_end(kind)}"
 
 
 def _heading(kind: WarningKind) -> str:
     if kind.severity is Severity.WARNING:
-        return "Warnings that notify" if kind.notifies else "Warnings that stay on the screens"
+        return "Warnings that notify" if kind.notifies else _ON_SCREENS
     return "Critical warnings" if kind.severity is Severity.CRITICAL else "Notices"
+
+
+def _section(heading: str, kinds: Iterable[WarningKind]) -> str:
+    if heading == _ON_SCREENS:
+        lines = sorted(map(_item, kinds))
+    else:
+        lines = ["| code and text | what to do |", "|---|---|", *sorted(map(_row, kinds))]
+    return "\n".join((f"## {heading}", "", *lines))
 
 
 def table() -> str:
     """One section for each degree of urgency, with its rows in the order of the codes."""
-    return "\n\n".join(
-        f"## {heading}\n\n| code and text | what to do |\n|---|---|\n"
-        + "\n".join(sorted(map(_row, kinds)))
-        for heading, kinds in groupby(KINDS.values(), _heading)
-    )
+    return "\n\n".join(starmap(_section, groupby(KINDS.values(), _heading)))
