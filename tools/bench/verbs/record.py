@@ -70,7 +70,7 @@ class Record:
             for it in self.valid[::20]
         ]
 
-    def old_days(self, first_seq: int) -> Iterator[list[Occurrence]]:
+    def old_lines(self, first_seq: int) -> Iterator[Occurrence]:
         """The journal lines of each day but the last. One visitor in 20 is denied once."""
         seqs = count(first_seq)
         for days_ago in range(DAYS, 1, -1):
@@ -84,7 +84,8 @@ class Record:
                 )
                 if not car.group and self._random.randrange(20) == 0:
                     lines.append(Occurrence(0, ms_of(came) - 9_000, "denied", car.plate))
-            yield [self._numbered(it, next(seqs)) for it in sorted(lines, key=lambda it: it.at_ms)]
+            for line in sorted(lines, key=lambda it: it.at_ms):
+                yield self._numbered(line, next(seqs))
 
     def last_day(self) -> list[PastCar]:
         """The visits of the last 24 hours, and then the cars that are still inside."""

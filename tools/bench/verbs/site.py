@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from itertools import batched
 from threading import Thread
 from typing import Final
 
@@ -127,7 +128,8 @@ class Site:
         (path,) = self.lot.home.rglob(DATABASE_FILE)
         with closing(sqlite3.connect(path)) as connection, connection:
             connection.execute("PRAGMA cache_size = -200000")
-            for lines in self.record.old_days(greatest_seq(connection) + 1):
+            old_lines = self.record.old_lines(greatest_seq(connection) + 1)
+            for lines in batched(old_lines, 1_000, strict=False):
                 insert_lines(connection, lines)
         node = self._start()
         with self._connect(node) as park:
