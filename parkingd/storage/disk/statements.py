@@ -41,4 +41,7 @@ def insert_rows(
 @lru_cache(maxsize=128)
 def _insert_sql(table: str, width: int, room: int, on_conflict: str, upsert: str) -> str:
     rows = ",".join([f"({','.join('?' * width)})"] * room)
-    return f"INSERT OR {on_conflict} INTO {table} SELECT * FROM (VALUES {rows}) LIMIT ? {upsert}"
+    # Recent versions of SQLite plan with the value of a bare ``LIMIT ?``, and so would compile the
+    # statement again for each execution. That takes twice as long as the insert.
+    used_rows = f"SELECT * FROM (VALUES {rows}) LIMIT ? + 0"
+    return f"INSERT OR {on_conflict} INTO {table} {used_rows} {upsert}"
