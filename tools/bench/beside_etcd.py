@@ -2,7 +2,7 @@
 
 Both clusters run throughout, and take turns at each pipeline depth. The promises differ: etcd
 responds when two disks have the put, and parkingd when one disk has the entry. The puts go to
-etcd's leader, which is its fastest member.
+etcd's leader, which is its fastest member. The nodes finish their deferred work before etcd's turn.
 """
 
 import time
@@ -34,7 +34,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     pairs: dict[int, list[Pair]] = {depth: [] for depth in DEPTHS}
     for run in range(runs):
         with etcd_cluster() as etcd, Lot() as lot, closing(Puts(etcd, cars(run))) as puts:
-            entries = Entries(lot.start_all(*NAMES), cars(run))
+            entries = Entries(lot.start_all(*NAMES), cars(run), counts=True)
             entries.run(max(DEPTHS), WARM_UP_S)
             puts.run(max(DEPTHS), WARM_UP_S)
             for depth in DEPTHS:

@@ -10,7 +10,16 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from parkingd.client.control.client import ControlClient
-from tools.bench.cars import Row, ask, batches, begin_wait, cars, end_wait, record
+from tools.bench.cars import (
+    Row,
+    ask,
+    batches,
+    begin_wait,
+    cars,
+    end_wait,
+    record,
+    wait_until_counted,
+)
 from tools.bench.figures import Figure
 from tools.bench.processes import Lot, Node, processor_s
 
@@ -74,7 +83,10 @@ def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
 class Entries:
     """Sends entries to one node of parkingd."""
 
-    def __init__(self, nodes: list[Node], rows: Iterator[Row]) -> None:
+    def __init__(self, nodes: list[Node], rows: Iterator[Row], *, counts: bool = False) -> None:
+        """``counts``: each run ends with the counting for reports, which nodes defer under load.
+        The processor time includes that counting, and the rate does not."""
+        self._counts = counts
         self._nodes = nodes
         self._rows = rows
         self._client, *self._others = [node.connect() for node in nodes]
@@ -87,6 +99,8 @@ class Entries:
         self._inside += count
         for client in self._others:
             _wait_inside(client, self._inside)
+        for client in (self._client, *self._others) if self._counts else ():
+            wait_until_counted(client)
         used = [
             processor_s(node.pid) - then for node, then in zip(self._nodes, before, strict=True)
         ]
