@@ -23,7 +23,7 @@ ONLY_CODE = re.compile(r"parkingd\.|.*\(|(?:[A-Z][a-z]+){2,}\b")
 
 OTHER_NAMES = {
     *("mypy", "ps", "Ready", "zmq.asyncio"),  # of other projects
-    *("as_long", "past.complete", "remark.some_code"),  # values and keys
+    *("past.complete", "remark.some_code"),  # values and keys
     "dropped_oversize",  # composed
 }
 INDEXED = ("parkingd", "tools", "examples", "tests/support", "tests/sim", "tests/system")
