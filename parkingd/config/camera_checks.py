@@ -9,7 +9,7 @@ from parkingd.core.remarks import Coded
 from parkingd.errors import ConfigError
 from parkingd.formats.cameras.camera import Camera
 from parkingd.formats.cameras.table_checks import table_doubts, table_faults
-from parkingd.protocol.wire.messages import is_loopback
+from parkingd.protocol.values.addresses import is_loopback
 from parkingd.web.api.tokens import Tokens
 
 

@@ -5,7 +5,7 @@ from typing import Final
 from parkingd.config.loading import Config
 from parkingd.config.options import DEFAULT, OPTIONS
 from parkingd.core.lot.registers import ADDRESS, NO_ADDRESS
-from parkingd.protocol.wire.messages import Address, is_loopback
+from parkingd.protocol.values.addresses import Address, is_loopback
 
 SHARED_KEYS: Final = ("api", "office", "ops", "admission", "etcd", "journal_days")
 """The settings that should be equal on all machines of a car park."""

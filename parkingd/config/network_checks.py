@@ -13,7 +13,7 @@ from parkingd.config.loading import Config
 from parkingd.errors import ConfigError
 from parkingd.peers.discovery.addresses import is_ip_address
 from parkingd.peers.secrets.invitation import DEFAULT_PORT
-from parkingd.protocol.wire.messages import is_loopback
+from parkingd.protocol.values.addresses import is_loopback
 from parkingd.system.permissions import is_port_privileged, require_own_address
 
 _ANY: Final = "::"

@@ -10,7 +10,7 @@ from typing import Final, Literal, NamedTuple
 from parkingd.config.loading import Config
 from parkingd.core.lot.registers import NO_ADDRESS
 from parkingd.peers.discovery.addresses import LOOPBACK, is_ip_address
-from parkingd.protocol.wire.messages import Address, is_loopback
+from parkingd.protocol.values.addresses import Address, is_loopback
 
 ANY_HOSTS: Final = ("0.0.0.0", "::")
 

@@ -23,8 +23,8 @@ from parkingd.peers.secrets.invitation import (
     read_invitation,
 )
 from parkingd.peers.secrets.masking import masked
+from parkingd.protocol.values.addresses import Address, host_and_port
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX
-from parkingd.protocol.wire.messages import Address, host_and_port
 from parkingd.system.text_files import encoding_of
 
 PEERS_MAX: Final = 256

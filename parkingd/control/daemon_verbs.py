@@ -36,8 +36,9 @@ from parkingd.peers.discovery.search import JOINED_MAX, Search
 from parkingd.peers.secrets.invitation import InvitationContent
 from parkingd.protocol.api.facts import ActionTaken, Fact
 from parkingd.protocol.api.outcome import ErrorCode, Failure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.past import ReadPast
-from parkingd.protocol.wire.messages import WIRE_VERSION, Address
+from parkingd.protocol.wire.messages import WIRE_VERSION
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.journal import JournalReader
 from parkingd.storage.past_reader import PastReader

@@ -22,8 +22,9 @@ from parkingd.protocol.api.effects import (
     Send,
     Subscribe,
 )
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.lines import Occurrence
-from parkingd.protocol.wire.messages import Address, Message
+from parkingd.protocol.wire.messages import Message
 from parkingd.storage.current_store import CurrentStore
 from parkingd.storage.history.journal import JournalReader
 from parkingd.system.sdnotify import ServiceManager, status_line

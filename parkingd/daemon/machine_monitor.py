@@ -33,7 +33,7 @@ from parkingd.protocol.api.facts import (
 from parkingd.protocol.api.node_warnings import BACKUP_WARNINGS, NodeWarning, WarningKind
 from parkingd.protocol.members import GONE
 from parkingd.protocol.replica.known_erasures import KnownErasures
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.wire.reports import ApiPort
 from parkingd.storage.backup.daily_backups import DailyBackups, Turn
 from parkingd.storage.backup.old_copies import OldCopies, Retention

@@ -13,8 +13,9 @@ from parkingd.peers.transport.monitor import LinkState
 from parkingd.peers.transport.transport import Transport
 from parkingd.peers.transport.version_probe import PROBE_CLUSTER
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.wire.codec import decode_untrusted, encode
-from parkingd.protocol.wire.messages import Address, Message, Refused, Route, Sender
+from parkingd.protocol.wire.messages import Message, Refused, Route, Sender
 
 _log = logging.getLogger("parkingd")
 

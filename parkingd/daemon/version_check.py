@@ -24,7 +24,8 @@ from parkingd.peers.discovery.search import Search
 from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.version_probe import VersionProbe
 from parkingd.protocol.api.facts import Candidate, Fact
-from parkingd.protocol.wire.messages import Address, Hello
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello
 from parkingd.storage.disk.data_dir import DATABASE_FILE
 from parkingd.storage.state.stored_lot import is_of_this_version, stored_addresses
 

@@ -118,7 +118,7 @@ from parkingd.protocol.api.cluster_outcomes import (
     Left,
 )
 from parkingd.protocol.api.outcome import Failure, Outcome
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.system.clock import boot_ms
 from parkingd.system.rundir import ControlLock, control_socket_path
 from parkingd.web.api.service import ApiService

@@ -14,7 +14,8 @@ from parkingd.core.time.ids import Now
 from parkingd.peers.transport.counters import Counters
 from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.outcome import ErrorCode, Failure
-from parkingd.protocol.wire.messages import Address, Message, Sender
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Message, Sender
 from parkingd.storage.backup.daily_backups import DailyBackups
 from parkingd.web.http.messages import Request, Response
 from parkingd.web.http.server import HttpServer

@@ -43,9 +43,10 @@ from parkingd.protocol.api.facts import (
 )
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.api.settings import NodeSettings
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.wire import codec
-from parkingd.protocol.wire.messages import Address, Delta, Message, Route, Run, Sender
+from parkingd.protocol.wire.messages import Delta, Message, Route, Run, Sender
 from tests.sim.engine.disk import FakeDisk, Image
 from tests.sim.engine.etcd import FakeEtcd
 from tests.support.checkpoint import Checkpoint

@@ -9,7 +9,8 @@ from typing import Any
 from parkingd.peers.transport.curve import KeyPair, key_pair
 from parkingd.peers.transport.monitor import LinkState
 from parkingd.peers.transport.transport import Transport
-from parkingd.protocol.wire.messages import Address, Route
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Route
 from tests.support.polling import until_async
 
 CLUSTER = "default"

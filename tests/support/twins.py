@@ -5,7 +5,8 @@ from typing import Final
 from parkingd import __version__
 from parkingd.core.lot.levels import LEVEL
 from parkingd.core.time.ids import ReplicaId
-from parkingd.protocol.wire.messages import Address, Hello, Sender
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello, Sender
 
 _ADDRESS: Final = Address("10.0.0.250", 7744)
 """No scripted or simulated machine has this address."""

@@ -23,7 +23,7 @@ from urllib.parse import quote_from_bytes, urlencode
 from parkingd.carpark.api.commands import ROLES, Verb
 from parkingd.errors import UsageError
 from parkingd.formats.cameras.registry import CameraRegistry
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.api.arguments import parameters_of
 from parkingd.web.api.request_arguments import read_arguments
 from parkingd.web.api.service import ApiService

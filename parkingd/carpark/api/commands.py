@@ -45,10 +45,13 @@ from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.core.time.zones import NamedZones
 from parkingd.errors import UsageError
 from parkingd.protocol.api.json_forms import WallMs
+from parkingd.protocol.values.addresses import PORT_MAX
 from parkingd.protocol.values.cursors import Cursor
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import (
     GATES_MAX,
+    INVITATION_S_MAX,
+    ISOLATION_S_MAX,
     NAME_LENGTH_MAX,
     SPACES_MAX,
     TEXT_LENGTH_MAX,
@@ -56,7 +59,7 @@ from parkingd.protocol.values.limits import (
 )
 from parkingd.protocol.values.lines import LineFilter
 from parkingd.protocol.values.past import ReadPast
-from parkingd.protocol.wire.messages import NEW_CAR, PORT_MAX, Earlier, Passage
+from parkingd.protocol.wire.messages import NEW_CAR, Earlier, Passage
 
 # --- the commands --------------------------------------------------------------------------------
 
@@ -793,9 +796,6 @@ JOURNAL_WAIT_S_MAX: Final = 30
 has gone."""
 CAMERA_TEXT_MAX: Final = 60_000
 """The characters of a camera's message without pictures that fit into one request."""
-INVITATION_S_MAX: Final = 30 * 86_400
-ISOLATION_S_MAX: Final = 600
-"""The longest time for which `isolate` cuts a node off, so that a forgotten trial ends soon."""
 
 type Fields = dict[str, object]
 """Checked arguments, by the name of their field."""

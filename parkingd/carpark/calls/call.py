@@ -10,7 +10,8 @@ from typing import NamedTuple
 from parkingd.carpark.api.commands import Command
 from parkingd.protocol.api.effects import Handle
 from parkingd.protocol.api.outcome import Outcome
-from parkingd.protocol.wire.messages import Address, Approach, Passage, Route
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Approach, Passage, Route
 
 type Answer = tuple[Call, Outcome, bool]
 """A reply on its way back: the call, its outcome or a page of it, and whether that is the last."""

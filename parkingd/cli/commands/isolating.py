@@ -1,12 +1,12 @@
 """`parkingd-ctl isolate`: a partition on one machine."""
 
-from parkingd.carpark.api.commands import ISOLATION_S_MAX
 from parkingd.cli.session.ctl_session import EXIT_DONE, Session
 from parkingd.cli.text.times import duration_s
 from parkingd.client.answers import Isolation
 from parkingd.client.records import answer_to, as_document
 from parkingd.errors import UsageError
 from parkingd.formats.documents.printable import printable
+from parkingd.protocol.values.limits import ISOLATION_S_MAX
 
 
 def run_isolate(session: Session) -> int:

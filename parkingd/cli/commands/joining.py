@@ -4,7 +4,6 @@ import time
 from functools import partial
 from typing import Final
 
-from parkingd.carpark.api.commands import INVITATION_S_MAX
 from parkingd.cli.session.ctl_session import (
     EXIT_DONE,
     EXIT_TIMED_OUT,
@@ -16,10 +15,10 @@ from parkingd.client.control.codes import CODE_TIMED_OUT
 from parkingd.client.errors import Error
 from parkingd.client.records import answer_to, as_document
 from parkingd.errors import UsageError
-from parkingd.peers.discovery.addresses import is_ip_address
-from parkingd.peers.discovery.static import system_lookup
+from parkingd.peers.discovery.addresses import is_ip_address, system_lookup
 from parkingd.peers.secrets.invitation import for_name, joining_command, peer_address
-from parkingd.protocol.wire.messages import Address, host_and_port, is_loopback
+from parkingd.protocol.values.addresses import Address, host_and_port, is_loopback
+from parkingd.protocol.values.limits import INVITATION_S_MAX
 from parkingd.system.rundir import SYSTEM_DIR, check_name
 from parkingd.system.service import has_service
 

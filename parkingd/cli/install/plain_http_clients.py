@@ -14,7 +14,7 @@ from parkingd.cli.install.program import version_order
 from parkingd.client import Error
 from parkingd.config import Config
 from parkingd.core.lot.access import LANE, Access
-from parkingd.protocol.wire.messages import is_loopback
+from parkingd.protocol.values.addresses import is_loopback
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.web.api.tokens import Tokens
 

@@ -26,7 +26,8 @@ from parkingd.core.lot.metadata import LotMetadata, founder_of
 from parkingd.daemon.version_check import collect_hellos
 from parkingd.errors import ConfigError
 from parkingd.protocol.context.node_context import from_wire
-from parkingd.protocol.wire.messages import Address, Hello
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello
 from parkingd.storage.disk import files
 from parkingd.storage.disk.data_dir import DATABASE_FILE, stored_identity
 from parkingd.storage.restore import replacement

@@ -48,7 +48,7 @@ from parkingd.peers.secrets.keys import (
     weak_cookie_warnings,
 )
 from parkingd.peers.transport.curve import KeyPair
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.storage.disk.data_dir import DATABASE_FILE, stored_identity
 from parkingd.storage.state.stored_lot import stored_lot
 from parkingd.system.rundir import SYSTEM_DIR, control_socket_path, find_daemons

@@ -24,8 +24,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from parkingd.protocol.values.addresses import is_loopback
 from parkingd.protocol.values.limits import NAME_LENGTH_MAX
-from parkingd.protocol.wire.messages import is_loopback
 
 LOOPBACK: Final = "127.0.0.1"
 
@@ -141,6 +141,16 @@ def with_zone_name(host: str) -> str:
         return f"{address}%{socket.if_indextoname(int(zone))}"
     except OSError, OverflowError:
         return host  # The interface is gone.
+
+
+def system_lookup(host: str, port: int) -> list[str]:
+    """Resolve a host with the system resolver. Link-local addresses include their zone."""
+    hosts: dict[str, None] = {}
+    for _, _, _, _, where in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM):
+        found = str(where[0])
+        zone = where[3] if len(where) == 4 else 0
+        hosts[with_zone_name(f"{found}%{zone}") if zone and "%" not in found else found] = None
+    return list(hosts)
 
 
 def is_ip_address(host: str) -> bool:

@@ -26,8 +26,8 @@ from typing import Final
 
 from parkingd.peers.discovery.addresses import dialable, valid_name
 from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 
 _log = logging.getLogger(__name__)
 

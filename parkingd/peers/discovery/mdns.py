@@ -35,8 +35,8 @@ from parkingd.peers.discovery.addresses import (
 )
 from parkingd.peers.discovery.announcement import Announcement
 from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure, LookUp
+from parkingd.protocol.values.addresses import Address, is_loopback
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address, is_loopback
 
 SERVICE_TYPE: Final = "_parkingd._tcp.local."
 

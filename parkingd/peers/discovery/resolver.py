@@ -38,8 +38,8 @@ import dns.name
 import dns.rdatatype
 import dns.resolver
 
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 
 LIFETIME_S: Final = 3.0
 """The timeout of one query, over all servers and both transports. With less, a busy server counts

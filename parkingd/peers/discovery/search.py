@@ -10,7 +10,7 @@ from typing import Final, Protocol
 
 from parkingd.peers.discovery.static import FIRST_ROUND_S, StaticSource
 from parkingd.protocol.api.facts import Candidate, DiscoveryReady, Fact, Finding, MergePermitted
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 JOINED_MAX: Final = 64
 """The maximum number of addresses added at run time. Each has a task of its own."""

@@ -25,8 +25,8 @@ from parkingd.peers.discovery.addresses import dialable
 from parkingd.peers.discovery.look_up import look_up_in_thread
 from parkingd.peers.discovery.resolver import ROUND_S, DnsFailure, SrvAnswer, SrvTarget
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 
 ALONE_INTERVAL_S: Final = 2.0
 """The interval between lookups while no other member is alive. Half the interval would double the

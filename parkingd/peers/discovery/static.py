@@ -19,10 +19,10 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from parkingd.peers.discovery.addresses import dialable, is_ip_address, with_zone_name
+from parkingd.peers.discovery.addresses import dialable, is_ip_address, system_lookup
 from parkingd.peers.discovery.look_up import look_up_in_thread
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 INTERVAL_S: Final = 5.0
 """The interval between lookups. Half the interval would double the queries; twice would notice a
@@ -50,16 +50,6 @@ class _Peer:
     pending: asyncio.Future[list[str]] | None = None
     failure: LookUp | None = None
     """The failure of the last lookup, if it returned no usable address."""
-
-
-def system_lookup(host: str, port: int) -> list[str]:
-    """Resolve a host with the system resolver. Link-local addresses include their zone."""
-    hosts: dict[str, None] = {}
-    for _, _, _, _, where in socket.getaddrinfo(host, port, type=socket.SOCK_STREAM):
-        found = str(where[0])
-        zone = where[3] if len(where) == 4 else 0
-        hosts[with_zone_name(f"{found}%{zone}") if zone and "%" not in found else found] = None
-    return list(hosts)
 
 
 class StaticSource:

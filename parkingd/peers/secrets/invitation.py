@@ -16,7 +16,7 @@ from typing import Final
 
 from parkingd.errors import ConfigError, UsageError
 from parkingd.peers.discovery.addresses import dialable, is_ip_address, valid_name
-from parkingd.protocol.wire.messages import Address, host_and_port
+from parkingd.protocol.values.addresses import Address, host_and_port
 
 MARK: Final = "parkingd1."
 TEXT_BYTES_MAX: Final = 16_384

@@ -27,8 +27,8 @@ from parkingd.peers.transport.sockets import (
     integer_option,
     new_dealer,
 )
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 from parkingd.system.descriptors import EXHAUSTED
 
 IDLE_LINKS_MAX: Final = 16

@@ -31,7 +31,7 @@ import zmq
 from parkingd.peers.transport.drain import Drain
 from parkingd.peers.transport.sockets import Context, Socket, canonical_address, new_inproc
 from parkingd.protocol.api.facts import LinkFailure
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 CONNECTION_EVENTS: Final = int(
     zmq.EVENT_CONNECTED

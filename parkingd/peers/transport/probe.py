@@ -12,7 +12,7 @@ import socket
 from enum import Enum, auto
 from typing import Final
 
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 TIMEOUT_S: Final = 1.0
 

@@ -27,8 +27,8 @@ from typing import Final
 import zmq
 
 from parkingd.peers.transport.curve import KeyPair
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
-from parkingd.protocol.wire.messages import Address
 
 type Socket = "zmq.Socket[bytes]"
 type Context = "zmq.Context[Socket]"

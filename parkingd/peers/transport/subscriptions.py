@@ -19,7 +19,7 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.drain import Drain
 from parkingd.peers.transport.monitor import CONNECTION_EVENTS, LinkEvent, Monitor, PeerConnection
 from parkingd.peers.transport.sockets import Context, canonical_host, endpoint_of, new_sub
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 RETRY_S: Final = 1.0
 """The retry interval after a failed handshake: the peer may restart with the right cookie."""

@@ -48,8 +48,9 @@ from parkingd.peers.transport.sockets import (
 )
 from parkingd.peers.transport.subscriptions import Subscriptions
 from parkingd.peers.transport.zap import ZapHandler
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
-from parkingd.protocol.wire.messages import Address, Route
+from parkingd.protocol.wire.messages import Route
 from parkingd.system.descriptors import raise_descriptor_limit
 
 REPROBE_DELAYS_S: Final = (0.02, 0.05, 0.1)

@@ -19,9 +19,10 @@ from parkingd.peers.transport.curve import KeyPair
 from parkingd.peers.transport.monitor import LinkState
 from parkingd.peers.transport.sockets import canonical_address
 from parkingd.peers.transport.transport import Transport
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
 from parkingd.protocol.wire.codec import Decoded, decode_untrusted, encode
-from parkingd.protocol.wire.messages import Address, Hello, Route
+from parkingd.protocol.wire.messages import Hello, Route
 from parkingd.system.clock import read_now
 
 PROBE_CLUSTER: Final = "/version"

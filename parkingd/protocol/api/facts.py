@@ -8,9 +8,9 @@ from typing import NamedTuple
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.protocol.api.device_refusals import BarrierFault, Cause
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.past import PastAnswer
-from parkingd.protocol.wire.messages import Address
 from parkingd.protocol.wire.reports import ApiPort
 
 

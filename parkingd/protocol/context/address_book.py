@@ -21,8 +21,9 @@ from parkingd.protocol.api.facts import Candidate
 from parkingd.protocol.members import ALIVE, LEFT, Member, Members
 from parkingd.protocol.replica.replica import Replica
 from parkingd.protocol.replica.saved_cells import Urgency
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Whereabouts
+from parkingd.protocol.wire.messages import Whereabouts
 
 META_ADDRESS_BOOK: Final = "address_book"
 

@@ -6,7 +6,7 @@ Each class names the part that decides. The fields are read only: the methods ch
 from collections.abc import Callable
 from typing import Final, NamedTuple
 
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 SETTLE_MS: Final = 2_000
 """How long the settings may still change after the events of the other lot have arrived. The nodes

@@ -24,13 +24,8 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.context.conditions import Refuser
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.members import ALIVE, GONE, SUSPECT, Member
-from parkingd.protocol.wire.messages import (
-    Address,
-    Hello,
-    Route,
-    Sender,
-    host_and_port,
-)
+from parkingd.protocol.values.addresses import Address, host_and_port
+from parkingd.protocol.wire.messages import Hello, Route, Sender
 from parkingd.protocol.wire.refusals import NameTaken
 
 RUNS_TWICE: Final = "another running node has the same replica id"

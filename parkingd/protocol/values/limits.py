@@ -132,6 +132,11 @@ OPENED_REQUESTS_MAX: Final = 256
 DEVICE_REPORTS_MAX: Final = 1_024
 """The most devices on which one node reports."""
 
+INVITATION_S_MAX: Final = 30 * 86_400
+"""The longest lifetime of an invitation."""
+ISOLATION_S_MAX: Final = 600
+"""The longest time for which `isolate` cuts a node off, so that a forgotten trial ends soon."""
+
 TOKEN_FILE_BYTES_MAX: Final = 15_000
 """The size limit for the file of `token adopt`, which is one request: about 150 tokens."""
 

@@ -11,6 +11,7 @@ from typing import Final, cast
 from parkingd.core.lot.gates import SCORE_MAX, FencingToken
 from parkingd.core.time.causal import Part
 from parkingd.core.time.ids import REPLICA_MAX, REQUEST_ID_BYTES, SEQ_MAX, Dot, ReplicaId
+from parkingd.protocol.values.addresses import PORT_MAX, Address
 from parkingd.protocol.values.limits import (
     EPOCH_SEEN_MAX,
     EVENT_BYTES_MAX,
@@ -22,15 +23,7 @@ from parkingd.protocol.values.limits import (
 )
 from parkingd.protocol.wire import checks
 from parkingd.protocol.wire.layout import Fields, FieldType, checked, flat_spans
-from parkingd.protocol.wire.messages import (
-    PORT_MAX,
-    Address,
-    ContextWire,
-    Passage,
-    Run,
-    Shares,
-    Whereabouts,
-)
+from parkingd.protocol.wire.messages import ContextWire, Passage, Run, Shares, Whereabouts
 
 CHECKSUM_BYTES_MAX: Final = 32
 ARRAY_LENGTH_MAX: Final = 4_096

@@ -45,6 +45,7 @@ from parkingd.core.lot.metadata import LotMetadata
 from parkingd.core.remarks import Coded
 from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import SEQ_MAX, Dot
+from parkingd.protocol.values.addresses import PORT_MAX
 from parkingd.protocol.values.frozen import frozen
 from parkingd.protocol.values.limits import HOPS_MAX, RAW_LENGTH_MAX, REMAINING_MS_MAX
 from parkingd.protocol.values.sent_drivers import SentDrivers
@@ -75,7 +76,6 @@ from parkingd.protocol.wire.layout import (
 )
 from parkingd.protocol.wire.messages import (
     NEW_CAR,
-    PORT_MAX,
     Earlier,
     Message,
     OldForm,

@@ -17,7 +17,7 @@ from parkingd.formats.cameras.bodies import Text
 from parkingd.formats.cameras.excerpt import message_excerpt, path_excerpt
 from parkingd.protocol.api.device_refusals import CAMERA, Cause
 from parkingd.protocol.api.facts import DeviceContact, Fact
-from parkingd.protocol.wire.messages import host_and_port
+from parkingd.protocol.values.addresses import host_and_port
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request

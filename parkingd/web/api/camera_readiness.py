@@ -12,7 +12,7 @@ from typing import Final, Protocol
 
 from parkingd.core.lot.registers import HostAddresses
 from parkingd.protocol.api.facts import Fact, KeepalivedAsked
-from parkingd.protocol.wire.messages import is_loopback
+from parkingd.protocol.values.addresses import is_loopback
 from parkingd.web.api.tokens import Tokens
 from parkingd.web.http.messages import Request, Response
 

@@ -9,7 +9,7 @@ from ipaddress import ip_address
 from typing import NamedTuple
 
 from parkingd.client.errors import Error
-from parkingd.protocol.wire.messages import Address, is_loopback
+from parkingd.protocol.values.addresses import Address, is_loopback
 from parkingd.web.http.messages import Request
 
 

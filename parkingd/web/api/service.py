@@ -26,7 +26,7 @@ from parkingd.formats.control.control_wire import REQUEST_BYTES_MAX
 from parkingd.formats.documents.document_values import Document
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import Fact
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.api.answers import Answers, document, wrong_role
 from parkingd.web.api.body_limits import body_bytes_max
 from parkingd.web.api.camera_contacts import CameraContacts

@@ -6,7 +6,7 @@ import socket
 from typing import Final
 
 from parkingd.errors import ConfigError
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 BACKLOG: Final = 1_024
 """The length of the kernel's accept queue. If it is full, a client retries only after a second."""

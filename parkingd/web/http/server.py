@@ -22,7 +22,7 @@ from http import HTTPStatus
 from typing import Final
 
 from parkingd.protocol.api.outcome import ErrorCode, Failure
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.system.descriptors import are_descriptors_scarce
 from parkingd.system.request_errors import fail_request
 from parkingd.web.http import exchange

@@ -17,7 +17,7 @@ from parkingd.control.pictures import Pictures
 from parkingd.core.lot.access import Grant
 from parkingd.formats.cameras.pictures import STEP_BYTES
 from parkingd.peers.transport.curve import KeyPair
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.api.camera_paths import camera_in
 from parkingd.web.api.plain_http import PlainHttp
 from parkingd.web.api.service import ApiService

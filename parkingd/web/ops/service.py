@@ -26,7 +26,7 @@ from parkingd.formats.documents.document_values import Document
 from parkingd.formats.documents.documents import to_fields
 from parkingd.protocol.api.cluster_outcomes import CandidateList
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.http.server import HttpServer
 from parkingd.web.ops.capacity import Router
 from parkingd.web.ops.routes import Routes, Unanswered, not_answered

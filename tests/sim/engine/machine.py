@@ -8,7 +8,8 @@ from parkingd.carpark.api.commands import Track
 from parkingd.core.time.ids import ReplicaId
 from parkingd.node.node import Node
 from parkingd.protocol.api.settings import NodeSettings
-from parkingd.protocol.wire.messages import Address, Sender
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Sender
 from tests.sim.engine.clock import MachineClock
 from tests.sim.engine.disk import FakeDisk
 from tests.sim.engine.network import ROUTER_PORT, make_route

@@ -17,8 +17,9 @@ from math import log
 from typing import TYPE_CHECKING, Final
 
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.wire import codec
-from parkingd.protocol.wire.messages import Address, Delta, Message, PullReply, Route, Sender
+from parkingd.protocol.wire.messages import Delta, Message, PullReply, Route, Sender
 from tests.sim.promises.excuses import Excuse
 
 if TYPE_CHECKING:

@@ -27,8 +27,8 @@ from parkingd.core.time.hybrid import physical_ms
 from parkingd.core.time.ids import Dot
 from parkingd.protocol.api.effects import Send
 from parkingd.protocol.api.outcome import Failure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.wire.messages import (
-    Address,
     DelegatedAnswer,
     DelegatedRequest,
     EnterAnswer,

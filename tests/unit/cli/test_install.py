@@ -20,7 +20,7 @@ from parkingd.errors import ConfigError
 from parkingd.peers.discovery.local import AddressFile
 from parkingd.peers.secrets.invitation import InvitationContent, read_invitation
 from parkingd.protocol.api.cluster_outcomes import ONLY_DISK
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 ROUTES = """\
 Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT

@@ -12,7 +12,7 @@ from parkingd.cli.install.sources import ConfigSource, InstallRequest
 from parkingd.core.lot.metadata import lot_id
 from parkingd.core.time.causal import CausalContext
 from parkingd.errors import ConfigError
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 OURS, THEIRS = lot_id(10, 1), lot_id(20, 2)
 STRANGER = {"lot": THEIRS, "founded": True, "context": ()}

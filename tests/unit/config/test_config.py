@@ -9,7 +9,7 @@ from parkingd.config import Config, load_config
 from parkingd.config.options import OPTIONS
 from parkingd.core.lot.registers import Thresholds
 from parkingd.errors import ConfigError
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 HOME = {"HOME": "/home/ann", "XDG_RUNTIME_DIR": "/run/user/7"}
 

@@ -4,7 +4,7 @@ import pytest
 
 from parkingd.config import load_config
 from parkingd.config.urls import Port, urls_of
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 
 @pytest.mark.parametrize(

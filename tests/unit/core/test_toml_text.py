@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.core.toml_text import toml_pair
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 VALUES = st.recursive(
     st.booleans() | st.integers() | st.floats(allow_nan=False) | st.text(),

@@ -21,7 +21,8 @@ from parkingd.protocol.api.effects import Effects, OwnRequest
 from parkingd.protocol.api.facts import ConnectionFailed, LinkFailure, LocalBarriers, StorageFailed
 from parkingd.protocol.api.outcome import Outcome
 from parkingd.protocol.replication.push_pace import BATCH_EVENTS_MIN
-from parkingd.protocol.wire.messages import Address, Delta, Heartbeat, Run
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Delta, Heartbeat, Run
 from parkingd.storage.current_store import BATCH_DELAY_S
 from parkingd.system import pace as pace_module
 from parkingd.system.pace import REST_FACTOR, REST_S_MAX, STEP_S

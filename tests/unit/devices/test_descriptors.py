@@ -26,7 +26,7 @@ from parkingd.devices.notifications import service as notifications
 from parkingd.peers.discovery import resolver
 from parkingd.peers.etcd.gateway import Gateway
 from parkingd.peers.transport import probe
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.system.clock import boot_ms
 from tests.unit.devices.barriers.scripted_device import relay_at, relay_of, soon
 

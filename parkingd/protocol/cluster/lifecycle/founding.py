@@ -25,7 +25,8 @@ from parkingd.protocol.api.facts import DiscoveryReady
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.lifecycle import estimate_start
 from parkingd.protocol.context.node_context import NodeContext
-from parkingd.protocol.wire.messages import Address, Hello, Sender
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello, Sender
 
 META_MUST_JOIN: Final = "must_join"
 """The key of a saved value that is not empty while, after a restore, this node must copy the record

@@ -5,7 +5,7 @@ names a network adapter of the sender. The receiver translates them, because onl
 at which address it reaches that machine.
 """
 
-from parkingd.protocol.wire.messages import is_loopback
+from parkingd.protocol.values.addresses import is_loopback
 
 
 def host_seen_from_here(host: str, sender_host: str) -> str | None:

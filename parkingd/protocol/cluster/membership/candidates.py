@@ -15,8 +15,8 @@ from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
-from parkingd.protocol.wire.messages import Address
 
 STATE_TRYING = "trying"
 STATE_CONNECTED = "connected"

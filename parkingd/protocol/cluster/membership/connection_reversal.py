@@ -22,8 +22,9 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
 from parkingd.protocol.context.node_context import NodeContext, from_wire, to_wire
 from parkingd.protocol.members import LEFT, Member
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Unreachable
+from parkingd.protocol.wire.messages import Unreachable
 
 CHECK_MS: Final = 100
 SUBSCRIBE_MS: Final = 500

@@ -43,8 +43,9 @@ from parkingd.protocol.cluster.membership.sightings import Sightings
 from parkingd.protocol.cluster.membership.unknown_nodes import UnknownNodes
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.members import ALIVE, DEAD, LEFT, SUSPECT, Member, MemberState
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import SUSPICIONS_MAX
-from parkingd.protocol.wire.messages import Address, Heartbeat, Sender, Suspicion
+from parkingd.protocol.wire.messages import Heartbeat, Sender, Suspicion
 
 REFUSAL_FRESH_MS: Final = 1_000
 """How long a refused connection counts as evidence. After that, only silence counts."""

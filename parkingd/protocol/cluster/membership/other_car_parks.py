@@ -20,8 +20,9 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.candidates import Candidates
 from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
 from parkingd.protocol.context.node_context import NodeContext, from_wire
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Hello, Sender
+from parkingd.protocol.wire.messages import Hello, Sender
 
 PERMISSION_MS: Final = 60_000
 """`join` permits a merge for this long. Later, another machine may have the address."""

@@ -11,8 +11,9 @@ from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.candidates import Candidates
 from parkingd.protocol.context.node_context import NodeContext
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import Address, Hello, Route, Sender
+from parkingd.protocol.wire.messages import Hello, Route, Sender
 from parkingd.protocol.wire.refusals import OtherRefusal
 
 EXPIRY_MS: Final = 15_000

@@ -26,17 +26,9 @@ from parkingd.protocol.cluster.membership.search_warnings import SearchWarnings
 from parkingd.protocol.context.node_context import NodeContext, from_wire
 from parkingd.protocol.identity.name_conflicts import RUNS_TWICE, NameConflicts
 from parkingd.protocol.members import ALIVE, BACKLOG_READ_MS, LEFT, ClockEstimate, Member, Reach
+from parkingd.protocol.values.addresses import Address, host_and_port, is_loopback
 from parkingd.protocol.values.limits import HELLO_PEERS_MAX
-from parkingd.protocol.wire.messages import (
-    REFUSED_NAME_TAKEN,
-    Address,
-    Hello,
-    Refused,
-    Route,
-    Sender,
-    host_and_port,
-    is_loopback,
-)
+from parkingd.protocol.wire.messages import REFUSED_NAME_TAKEN, Hello, Refused, Route, Sender
 from parkingd.protocol.wire.refusals import NameTaken, refusal_of
 
 GOSSIP_INTERVAL_MS: Final = 10_000

@@ -13,6 +13,7 @@ from parkingd.protocol.api.settings import DAY_MS
 from parkingd.protocol.context.journal import AHEAD_MS_MAX
 from parkingd.protocol.context.node_context import NodeContext
 from parkingd.protocol.history.journal_sync.sync_context import SyncContext
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
 from parkingd.protocol.values.past import (
     Changes,
@@ -25,7 +26,6 @@ from parkingd.protocol.values.past import (
 )
 from parkingd.protocol.wire.codec import fits
 from parkingd.protocol.wire.messages import (
-    Address,
     PastAck,
     PastAsk,
     PastChanges,

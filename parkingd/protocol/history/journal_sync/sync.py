@@ -11,10 +11,8 @@ from parkingd.protocol.history.journal_sync.repeats import Repeats
 from parkingd.protocol.history.journal_sync.serving import JournalServer, Request
 from parkingd.protocol.history.journal_sync.sync_context import SyncContext, as_shared
 from parkingd.protocol.members import Member
-from parkingd.protocol.wire.messages import (
-    Address,
-    Route,
-)
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Route
 
 
 class JournalSync:

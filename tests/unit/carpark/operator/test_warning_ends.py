@@ -16,7 +16,8 @@ from parkingd.protocol.api.facts import (
 )
 from parkingd.protocol.api.node_warnings import Severity, WarningKind
 from parkingd.protocol.cluster.lifecycle.founding import MISMATCH_MS
-from parkingd.protocol.wire.messages import Address, Hello, RootQuery
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello, RootQuery
 from tests.support.scripted import Box, Stage
 from tests.support.watching import status, warns
 from tools.docs.warning_table import example

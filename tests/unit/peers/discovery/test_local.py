@@ -13,8 +13,8 @@ import pytest
 from parkingd.peers.discovery import local
 from parkingd.peers.discovery.local import AddressFile, LocalSource
 from parkingd.protocol.api.facts import Candidate, LinkFailure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 from tests.support.polling import until_async
 
 

@@ -30,8 +30,8 @@ from parkingd.peers.discovery.addresses import OwnNetwork
 from parkingd.peers.discovery.announcement import Announcement
 from parkingd.peers.discovery.mdns import SERVICE_TYPE, MdnsSource, mdns_interfaces
 from parkingd.protocol.api.facts import Candidate, Finding, LinkFailure, LookUp
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 from tests.support.polling import until_async
 
 A = Announcement("default", "a", 1, 1_700_000_000_000, 7744, 7745, "c0ffee")

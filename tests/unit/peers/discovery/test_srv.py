@@ -19,8 +19,8 @@ from parkingd.peers.discovery import resolver, srv
 from parkingd.peers.discovery.resolver import DnsFailure, SrvAnswer, SrvTarget, look_up
 from parkingd.peers.discovery.srv import SrvSource, jittered
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX
-from parkingd.protocol.wire.messages import Address
 from tests.support.dns_stub import (
     Asked,
     DnsStub,

@@ -8,9 +8,10 @@ from dataclasses import replace
 import pytest
 
 from parkingd.peers.discovery import static
-from parkingd.peers.discovery.static import StaticSource, system_lookup
+from parkingd.peers.discovery.addresses import system_lookup
+from parkingd.peers.discovery.static import StaticSource
 from parkingd.protocol.api.facts import Candidate, Finding, LookUp
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from tests.support.polling import until_async
 
 
@@ -55,7 +56,7 @@ def test_the_system_resolver_resolves_localhost():
 
 def test_a_link_local_answer_keeps_its_zone(monkeypatch: pytest.MonkeyPatch):
     answer = [(socket.AF_INET6, socket.SOCK_STREAM, 6, "", ("fe80::1", 1, 0, 7))] * 2
-    monkeypatch.setattr(static.socket, "getaddrinfo", lambda *_, **__: answer)
+    monkeypatch.setattr(socket, "getaddrinfo", lambda *_, **__: answer)
     assert system_lookup("lane.local", 1) == ["fe80::1%7"]
 
 

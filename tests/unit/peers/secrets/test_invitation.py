@@ -24,7 +24,7 @@ from parkingd.peers.secrets.keys import (
     load_cookie,
     preview_cookie,
 )
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 
 INVITATION = InvitationContent(
     "airport", (Address("10.0.0.1", 7744), Address("fd00::1", 7744)), "geheim ü", 1_800_000_000

@@ -21,8 +21,8 @@ from parkingd.peers.transport.sockets import (
     new_router,
     new_sub,
 )
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
-from parkingd.protocol.wire.messages import Address
 from tests.support.polling import TIMEOUT_S, until_async
 from tests.support.stations import (
     CLUSTER,

@@ -19,8 +19,9 @@ from parkingd.peers.transport.sockets import (
     new_sub,
 )
 from parkingd.protocol.api.facts import LinkFailure
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CHUNK_FRAME_BYTES_MAX
-from parkingd.protocol.wire.messages import Address, Route
+from parkingd.protocol.wire.messages import Route
 from tests.support.polling import TIMEOUT_S, until_async
 from tests.support.stations import (
     CLUSTER,

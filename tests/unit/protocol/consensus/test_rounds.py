@@ -36,7 +36,7 @@ from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.api.outcome import Failure
 from parkingd.protocol.consensus.rounds import RETRY_MS
 from parkingd.protocol.context.journal import count_change
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from tests.support.rows import ROW_PLATE
 from tests.support.scripted import Box, Stage
 from tests.support.steps import silence

@@ -8,7 +8,7 @@ import pytest
 from parkingd.core.events.kinds import Event, Setting
 from parkingd.core.lot.access import TOMBSTONE, Access, Grant, digest_of, setting_for, token_grant
 from parkingd.core.lot.registers import RULES
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.api.service import PATHS, ApiService
 from parkingd.web.api.tokens import Tokens
 from tests.support.outcomes import outcome

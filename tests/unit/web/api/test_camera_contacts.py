@@ -11,7 +11,7 @@ from parkingd.formats.cameras.registry import CameraRegistry
 from parkingd.formats.cameras.tables import read_cameras
 from parkingd.protocol.api.device_refusals import Cause
 from parkingd.protocol.api.facts import DeviceContact, Fact
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.api import camera_contacts
 from parkingd.web.api.service import CAMERA_BYTES_MAX, ApiService
 from parkingd.web.api.tokens import Tokens

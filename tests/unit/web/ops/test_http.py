@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from parkingd.errors import ConfigError
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from parkingd.web.http import channel, exchange
 from parkingd.web.http import server as http
 from parkingd.web.http.exchange import HEAD_BYTES_MAX

@@ -7,7 +7,8 @@ from parkingd.core.lot.levels import LEVEL
 from parkingd.protocol.api.cluster_outcomes import CandidateList
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure
 from parkingd.protocol.context.address_book import ADDRESSES_MAX
-from parkingd.protocol.wire.messages import Address, Hello
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
 from tests.support.watching import member, state, states
 

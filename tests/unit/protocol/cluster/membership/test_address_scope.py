@@ -3,7 +3,8 @@
 import pytest
 
 from parkingd.protocol.api.facts import OwnAddressChanged
-from parkingd.protocol.wire.messages import Address, Hello, Route, Whereabouts
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello, Route, Whereabouts
 from tests.support.scripted import Stage
 from tests.support.watching import candidates
 

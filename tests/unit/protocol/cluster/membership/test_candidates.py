@@ -9,8 +9,9 @@ from parkingd.carpark.api.outcomes import Status
 from parkingd.peers.discovery.search import Proposals
 from parkingd.protocol.api.cluster_outcomes import CandidateList, CandidateRow
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
+from parkingd.protocol.values.addresses import Address
 from parkingd.protocol.values.limits import CANDIDATES_MAX, CANDIDATES_WAITING_MAX, LOOK_UPS_MAX
-from parkingd.protocol.wire.messages import Address, Goodbye, Hello, RootQuery
+from parkingd.protocol.wire.messages import Goodbye, Hello, RootQuery
 from tests.support.scripted import Box, Stage
 
 SERVICE = "_gossip._tcp.lot.test"

@@ -9,7 +9,8 @@ from parkingd.protocol.api.facts import LinkFailure
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.expected_members import CONNECT_MS
 from parkingd.protocol.members import ALIVE, DEAD
-from parkingd.protocol.wire.messages import Address, Hello, Pull, Unreachable
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import Hello, Pull, Unreachable
 from tests.support.scripted import PORT, PUB_PORT, Box, Stage
 from tests.support.watching import status, warns
 

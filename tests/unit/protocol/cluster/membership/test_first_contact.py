@@ -5,7 +5,7 @@ import pytest
 from parkingd.carpark.api.commands import ForgetMember
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.cluster.membership.first_contact import ALONE_MS
-from parkingd.protocol.wire.messages import Address
+from parkingd.protocol.values.addresses import Address
 from tests.support.scripted import PORT, Box, Stage
 from tests.support.watching import status
 

@@ -5,14 +5,8 @@ import pytest
 from parkingd.core.lot.levels import LEVEL_MIN
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.cluster.membership.outdated_nodes import EXPIRY_MS
-from parkingd.protocol.wire.messages import (
-    REFUSED_NAME_TAKEN,
-    Address,
-    Hello,
-    Pull,
-    Refused,
-    Sender,
-)
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import REFUSED_NAME_TAKEN, Hello, Pull, Refused, Sender
 from tests.support.scripted import Stage
 from tests.support.watching import serves, warns
 

@@ -9,7 +9,8 @@ from parkingd.protocol.api.effects import Level
 from parkingd.protocol.api.facts import Candidate, ConnectionFailed, LinkFailure, LookUp
 from parkingd.protocol.api.node_warnings import WarningKind
 from parkingd.protocol.members import ALIVE
-from parkingd.protocol.wire.messages import Address, SnapshotChunk, SnapshotHeader, SnapshotTrailer
+from parkingd.protocol.values.addresses import Address
+from parkingd.protocol.wire.messages import SnapshotChunk, SnapshotHeader, SnapshotTrailer
 from tests.support.scripted import PORT, Box, Stage
 from tests.support.watching import candidates, state, status, wait_until, warns
 
