@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 from contextlib import closing
 from statistics import median
-from typing import Final
+from typing import Final, NamedTuple
 
 from tests.system.strong.etcd import EtcdCluster
 from tools.bench.cars import Row, cars
@@ -24,8 +24,14 @@ TURNS: Final = 3
 TURN_S: Final = 1.5
 TURN_QUICK_S: Final = 0.3
 
-type Pair = tuple[Sample, Sample]
-"""The samples of parkingd and of etcd."""
+
+class Pair(NamedTuple):
+    """One turn of each program."""
+
+    ours: Sample
+    counting_s: float
+    """The processor time of the work that the nodes have deferred during their turn."""
+    etcd: Sample
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
@@ -34,12 +40,16 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     pairs: dict[int, list[Pair]] = {depth: [] for depth in DEPTHS}
     for run in range(runs):
         with etcd_cluster() as etcd, Lot() as lot, closing(Puts(etcd, cars(run))) as puts:
-            entries = Entries(lot.start_all(*NAMES), cars(run), counts=True)
+            entries = Entries(lot.start_all(*NAMES), cars(run))
             entries.run(max(DEPTHS), WARM_UP_S)
+            entries.count()
             puts.run(max(DEPTHS), WARM_UP_S)
             for depth in DEPTHS:
                 for _ in range(TURNS):
-                    pairs[depth].append((entries.run(depth, turn_s), puts.run(depth, turn_s)))
+                    pair = Pair(
+                        entries.run(depth, turn_s), entries.count(), puts.run(depth, turn_s)
+                    )
+                    pairs[depth].append(pair)
     return [it for depth in DEPTHS for it in _figures(depth, pairs[depth])]
 
 
@@ -72,13 +82,14 @@ class Puts:
 
 
 def _figures(depth: int, pairs: list[Pair]) -> list[Figure]:
-    ours, theirs = zip(*pairs, strict=True)
-    rates = tuple(it.per_s / peer.per_s for it, peer in pairs)
-    costs = tuple(it.total_cpu_ms / peer.total_cpu_ms for it, peer in pairs)
+    rates = tuple(it.ours.per_s / it.etcd.per_s for it in pairs)
+    costs = tuple(it.ours.total_cpu_ms / it.etcd.total_cpu_ms for it in pairs)
+    deferred = tuple(1_000 * it.counting_s / it.ours.entries / it.etcd.total_cpu_ms for it in pairs)
     return [
-        Figure("etcd", f"{depth} in flight: entries", "/s", tuple(it.per_s for it in ours),
-               f"etcd {shown(median(it.per_s for it in theirs))}"),
+        Figure("etcd", f"{depth} in flight: entries", "/s", tuple(it.ours.per_s for it in pairs),
+               f"etcd {shown(median(it.etcd.per_s for it in pairs))}"),
         Figure("etcd", f"{depth} in flight: rate, of etcd's in the same pair", "x", rates, "1",
                must=1, higher_is_better=True),
         Figure("etcd", f"{depth} in flight: CPU of all members, of etcd's", "x", costs, "1"),
+        Figure("etcd", f"{depth} in flight: CPU of deferred counting, of etcd's", "x", deferred),
     ]  # fmt: skip

@@ -7,6 +7,7 @@ the whole process, until the other nodes have all entries too.
 import time
 from collections.abc import Callable, Iterator
 from itertools import islice
+from statistics import mean
 from typing import Final, NamedTuple
 
 from parkingd.client.control.client import ControlClient
@@ -35,6 +36,7 @@ REGULARS_QUICK: Final = 2_000
 class Sample(NamedTuple):
     """The result of one stream of entries."""
 
+    entries: int
     per_s: float
     cpu_ms: float
     """Processor time per entry at the node that got the requests."""
@@ -47,7 +49,7 @@ class Sample(NamedTuple):
     def of(cls, count: int, took_s: float, used_s: list[float]) -> Sample:
         """``used_s``: the processor time of each node, first of the one that got the requests."""
         at_node, *others = [1_000 * each / count for each in used_s]
-        return cls(count / took_s, at_node, sum(others) / len(others), at_node + sum(others))
+        return cls(count, count / took_s, at_node, mean(others), at_node + sum(others))
 
 
 def measure(runs: int, *, quick: bool) -> list[Figure]:
@@ -83,10 +85,7 @@ def measure_regulars(runs: int, *, quick: bool) -> list[Figure]:
 class Entries:
     """Sends entries to one node of parkingd."""
 
-    def __init__(self, nodes: list[Node], rows: Iterator[Row], *, counts: bool = False) -> None:
-        """``counts``: each run ends with the counting for reports, which nodes defer under load.
-        The processor time includes that counting, and the rate does not."""
-        self._counts = counts
+    def __init__(self, nodes: list[Node], rows: Iterator[Row]) -> None:
         self._nodes = nodes
         self._rows = rows
         self._client, *self._others = [node.connect() for node in nodes]
@@ -99,12 +98,18 @@ class Entries:
         self._inside += count
         for client in self._others:
             _wait_inside(client, self._inside)
-        for client in (self._client, *self._others) if self._counts else ():
-            wait_until_counted(client)
         used = [
             processor_s(node.pid) - then for node, then in zip(self._nodes, before, strict=True)
         ]
         return Sample.of(count, took_s, used)
+
+    def count(self) -> float:
+        """Let the nodes do the counting for reports, which they defer under load. Returns the
+        processor time that all of them have used for it, in seconds."""
+        before_s = sum(processor_s(node.pid) for node in self._nodes)
+        for client in (self._client, *self._others):
+            wait_until_counted(client)
+        return sum(processor_s(node.pid) for node in self._nodes) - before_s
 
     def _ask(self) -> bool:
         """Send the next entry. Returns False if no car is left."""
@@ -140,8 +145,12 @@ def _wait_inside(client: ControlClient, count: int) -> None:
 
 
 def _figures(row: str, title: str, depth: int, samples: list[Sample]) -> list[Figure]:
-    kinds = (("entries", "/s"), ("CPU at the node", "ms"), ("CPU at each other node", "ms"))
+    rates = tuple(it.per_s for it in samples)
+    at_node = tuple(it.cpu_ms for it in samples)
+    at_others = tuple(it.other_cpu_ms for it in samples)
+    what = f"{title}, {depth} in flight"
     return [
-        Figure(row, f"{title}, {depth} in flight: {what}", unit, values)
-        for (what, unit), values in zip(kinds, zip(*samples, strict=True), strict=False)
+        Figure(row, f"{what}: entries", "/s", rates),
+        Figure(row, f"{what}: CPU at the node", "ms", at_node),
+        Figure(row, f"{what}: CPU at each other node", "ms", at_others),
     ]
