@@ -1,6 +1,6 @@
 """A small HTTP/1.1 server on the daemon's event loop.
 
-One task accepts connections. Each connection has its own task, which serves its requests in order.
+Each connection has its own task, which serves its requests in order.
 The owner of the server sees the head of a request first, and either answers at once or names an
 `HttpRoute`. Only a request with a route gets a place in a pool (see `pools`), is asked for its
 body, and has its body kept.
@@ -147,7 +147,7 @@ class HttpServer:
 
     def start(self, loop: asyncio.AbstractEventLoop) -> None:
         """Start accepting connections."""
-        self._accepting = loop.create_task(self._accept(loop), name="http")
+        self._accepting = loop.create_task(self._listen(loop), name="http")
         self._accepting.add_done_callback(self._ended)
 
     async def stop(self) -> None:
@@ -163,26 +163,42 @@ class HttpServer:
 
     # --- connections ---------------------------------------------------------------------
 
-    async def _accept(self, loop: asyncio.AbstractEventLoop) -> None:
+    async def _listen(self, loop: asyncio.AbstractEventLoop) -> None:
+        """Have `_accept` called for new connections, and pause after an error. With
+        ``loop.sock_accept``, each camera's message would wait for two more turns of the loop."""
         while True:
-            for _ in range(ACCEPTED_PER_TURN):
-                try:
-                    accepted, (host, *_) = await loop.sock_accept(self._listener)
-                except OSError as error:
-                    if error.errno in NO_LISTENER:
-                        raise
-                    await asyncio.sleep(ACCEPT_PAUSE_S)
-                    continue
-                # The connections of the last two turns may not have been read yet.
-                is_crowded = len(self._unidentified.clients) > 2 * ACCEPTED_PER_TURN
-                if is_crowded and are_descriptors_scarce():
-                    self._unidentified.close_one()
-                client = Client(Channel(accepted, self.tls), host)
-                client.task = loop.create_task(self._serve(client), name="http client")
-                client.task.add_done_callback(partial(self._client_ended, client))
-                self._tasks.add(client.task)
-                self._unidentified.force(client)
-            await asyncio.sleep(0)
+            failure: asyncio.Future[OSError] = loop.create_future()
+            loop.add_reader(self._listener, self._accept, failure)
+            try:
+                error = await failure
+            finally:
+                loop.remove_reader(self._listener)
+            if error.errno in NO_LISTENER:
+                raise error
+            await asyncio.sleep(ACCEPT_PAUSE_S)
+
+    def _accept(self, failure: asyncio.Future[OSError]) -> None:
+        for _ in range(ACCEPTED_PER_TURN):
+            if failure.done():  # The listener has failed, or the server is stopping.
+                return
+            try:
+                accepted, (host, *_) = self._listener.accept()
+            except BlockingIOError:
+                return
+            except OSError as error:
+                failure.set_result(error)
+            else:
+                self._begin(Client(Channel(accepted, self.tls), host))
+
+    def _begin(self, client: Client) -> None:
+        # The connections of the last two turns may not have been read yet.
+        is_crowded = len(self._unidentified.clients) > 2 * ACCEPTED_PER_TURN
+        if is_crowded and are_descriptors_scarce():
+            self._unidentified.close_one()
+        self._unidentified.force(client)
+        client.task = asyncio.create_task(self._serve(client), name="http client")
+        client.task.add_done_callback(partial(self._client_ended, client))
+        self._tasks.add(client.task)
 
     def _client_ended(self, client: Client, task: asyncio.Task[None]) -> None:
         client.channel.socket.close()

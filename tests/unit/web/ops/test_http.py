@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import errno
 import socket
 import threading
 import time
@@ -356,6 +357,36 @@ def test_stopping_drops_every_client_and_frees_the_port(server: Running) -> None
     asyncio.run(again.stop())
     for client in (idle, kept, unread):
         client.socket.close()
+
+
+def fail_next_accept(monkeypatch: pytest.MonkeyPatch, number: int) -> None:
+    accept, errors = socket.socket.accept, [OSError(number, "injected")]
+
+    def accept_or_fail(listener: socket.socket) -> object:
+        if errors:
+            raise errors.pop()
+        return accept(listener)
+
+    monkeypatch.setattr(socket.socket, "accept", accept_or_fail)
+
+
+def test_a_client_is_accepted_after_a_transient_error(
+    server: Running, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(http, "ACCEPT_PAUSE_S", 0.01)
+    fail_next_accept(monkeypatch, errno.EMFILE)
+    assert server.get("/livez").status == 200
+    assert server.get("/livez").status == 200
+
+
+def test_the_owner_learns_of_an_unusable_listener(
+    server: Running, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    fail_next_accept(monkeypatch, errno.EINVAL)
+    with server.connect():
+        until(lambda: server.failures, "the end of the server")
+        assert server.server.clients == 0
+    assert server.failures.pop().errno == errno.EINVAL
 
 
 def test_a_port_in_use_and_a_foreign_address_are_config_errors() -> None:
