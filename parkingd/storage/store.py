@@ -146,7 +146,7 @@ class SqliteStore:
         self._applied = 0
         self._jobs: deque[_Job] = deque()
         self._ended = False
-        self._is_expiring = False
+        self._is_in_upkeep = False
         self._is_erasing = False
         self._is_backing_up = False
         self._pace = Pace()
@@ -511,7 +511,7 @@ class SqliteStore:
         self._committed += self._applied
         self._applied = 0
         self._schedule_erasures()
-        self._schedule_expiry()
+        self._schedule_upkeep()
         # Last: the event loop wakes up now, and needs the GIL.
         self._on_fact(Persisted(newest.token, newest.own_seq))
 
@@ -556,17 +556,19 @@ class SqliteStore:
             self._is_erasing = True
             self._jobs.append(_Work(_ERASE, _finish_erasures, on_done, is_background=True))
 
-    def _schedule_expiry(self) -> None:
-        """Delete the expired lines that the last commit has left. After a disk error, the next
-        commit causes a retry."""
+    def _schedule_upkeep(self) -> None:
+        """Delete the expired lines that the last commit has left, and index the others. After a
+        disk error, the next commit causes a retry."""
 
-        def on_done(_: StorageError | None) -> None:
-            self._is_expiring = False
+        def on_done(error: StorageError | None) -> None:
+            self._is_in_upkeep = False
+            if error is None:
+                self._schedule_upkeep()
 
-        if self._database.history.overdue_ms is not None and not self._is_expiring:
-            self._is_expiring = True
-            what = "delete expired lines"
-            self._jobs.append(_Work(what, History.finish_expiry, on_done, is_background=True))
+        if not self._is_in_upkeep and self._database.history.has_upkeep:
+            self._is_in_upkeep = True
+            what = "delete expired lines and index the journal"
+            self._jobs.append(_Work(what, History.upkeep, on_done, is_background=True))
 
     def _run_job(self, job: _Job) -> None:
         self._latency.begin()

@@ -58,8 +58,10 @@ class MemoryHistory(History):
         self.update(batch)
 
     def finish(self) -> None:
-        """Finish the erasures and the expiry."""
-        run_steps(self.finish_expiry())
+        """Finish the erasures, the expiry and the indexes."""
+        run_steps(self.upkeep())
+        while self.has_upkeep:
+            run_steps(self.upkeep())
 
     def run(self, query: PastQuery) -> PastAnswer:
         """Answer a query at once, without pauses between the steps."""

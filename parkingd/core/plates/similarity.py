@@ -61,6 +61,11 @@ def folded_text(text: str) -> str:
     return text.encode().translate(_FOLDED_BYTES).decode()
 
 
+def folded_bytes(text: bytes) -> bytes:
+    """`folded_text` for UTF-8."""
+    return text.translate(_FOLDED_BYTES)
+
+
 def pattern_of(plate: str) -> str:
     """The plate with ``A`` for each letter and ``9`` for each digit."""
     return _DIGIT.sub("9", _LETTER.sub("A", plate))

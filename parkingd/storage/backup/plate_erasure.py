@@ -180,7 +180,7 @@ class _Eraser:
         keys = state.stays.erased
         erased, after = erasures(state, keys, SEQ_MAX), FIRST_COPY
         has_digests = connection.execute("PRAGMA table_info(quarter)").fetchall()
-        while page := journal_table.scan_for_plates(connection, keys, after):
+        while page := journal_table.scan_for_plates(connection, keys, after, has_index=False):
             after, lines = page
             for line in lines:
                 if (without := erased.without(line)) is not line:

@@ -31,7 +31,7 @@ from parkingd.protocol.history.past.verdicts import (
 from parkingd.protocol.values import anchors
 from parkingd.protocol.values.lines import MOVED
 from parkingd.protocol.values.past import Census, QuarterCounts
-from parkingd.storage.history import shared_lines
+from parkingd.storage.history import line_index, shared_lines
 from parkingd.storage.history.counts_table import QuarterTable, counted_seq, put_counted_seq
 from parkingd.storage.history.shared_lines import PERIOD_MS, position_of, select
 
@@ -97,12 +97,14 @@ class CountUpdater:
             yield
 
     def catch_up(self) -> Steps[None]:
-        """Count the new journal lines. Afterwards the counts include every line that was stored
-        before the call."""
+        """Count and index the new journal lines. Afterwards the counts include every line that was
+        stored before the call."""
         self._work = 0
+        first = counted_seq(self._connection)
         (last,) = self._connection.execute("SELECT max(seq) FROM journal").fetchone()
         while (counted := counted_seq(self._connection)) < (last or 0):
             yield from self.yield_if_due(self._judge_new(counted, last))
+        yield from line_index.add_blocks(self._connection, max(0, first - line_index.BLOCK_LINES))
         for _ in range(BACKLOG_STEPS):
             if not self.has_backlog:
                 break
@@ -112,8 +114,7 @@ class CountUpdater:
 
     def _judge_new(self, counted: int, last: int) -> int:
         connection = self._connection
-        sql = "SELECT min(seq) FROM journal WHERE seq > ?"
-        first = connection.execute(sql, (counted,)).fetchone()[0] or last
+        first = shared_lines.next_seq(connection, counted) or last
         upto = max(counted, min(last, first + STEP_LINES - 1))
         shared_lines.index_plates(connection, first, upto)
         shared_lines.hide_duplicates(connection, first, upto)
@@ -172,7 +173,7 @@ class CountUpdater:
             shared_lines.index_plates(self._connection, indexed + 1)
         self.judge(lines)
         seqs = str([it.seq for it in lines])
-        self._put_twins(select(self._connection, "seq IN (SELECT value FROM json_each(?))", seqs))
+        self._put_twins(select(self._connection, shared_lines.OF_SEQS, seqs))
 
     def _put_twins(self, lines: Sequence[SharedLine]) -> None:
         self._put([(it, Twins.VERDICT) for it in Twins().among(lines)])

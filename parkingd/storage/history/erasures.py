@@ -1,7 +1,7 @@
 """Erases plates from the journal in steps, so that no commit waits for a scan of all lines.
 
 The commit that brings an erasure only adds it to the table ``erasure``. A *pass* takes all erasures
-in that table, scans the journal for their plates, rewrites the lines, and then deletes those rows.
+in that table, looks up their plates (see `line_index`), rewrites the lines, and deletes those rows.
 So a pass that a crash has interrupted is repeated, and erasures that arrive during a pass share the
 next one.
 
@@ -20,7 +20,13 @@ from parkingd.storage.disk.failures import decoding
 from parkingd.storage.history import journal_table
 from parkingd.storage.history.counter import CountUpdater, Steps
 from parkingd.storage.history.counts_table import counted_seq
-from parkingd.storage.history.shared_lines import DENIAL_TYPES, FIRST_COPY, index_plates, line_of
+from parkingd.storage.history.shared_lines import (
+    DENIAL_TYPES,
+    FIRST_COPY,
+    index_plates,
+    line_of,
+    next_seq,
+)
 
 ERASURE_SCHEMA: Final = (
     "CREATE TABLE IF NOT EXISTS erasure (number INTEGER PRIMARY KEY, key TEXT NOT NULL,"
@@ -31,8 +37,8 @@ ERASURE_SCHEMA: Final = (
 LINES_INDEXED_MAX: Final = 1_000
 """Lines that one step adds to the index on plates."""
 
-LINES_REWRITTEN_MAX: Final = 16
-"""Lines that one step rewrites. Each may change a page of the table and of three indexes."""
+LINES_REWRITTEN_MAX: Final = 4
+"""Lines that one step rewrites. Each may delete a block of the `line_index`, which has 50 KiB."""
 
 
 class UnfinishedErasures:
@@ -136,7 +142,7 @@ class UnfinishedErasures:
         expiry: a gap in the lines of a plate would change the verdicts after it."""
         connection, counter = self._connection, self._counter
         indexed = counted_seq(connection)
-        while first := journal_table.next_seq(connection, indexed):
+        while first := next_seq(connection, indexed):
             if journal_table.greatest_seq(connection) - first < LINES_INDEXED_MAX:
                 break
             indexed = first + LINES_INDEXED_MAX - 1

@@ -29,6 +29,7 @@ from parkingd.storage.history import (
     group_lines,
     group_table,
     journal_table,
+    line_index,
     shared_lines,
 )
 from parkingd.storage.history.copies import JournalCopies
@@ -64,12 +65,17 @@ HISTORY_SCHEMA: Final = (
     GAP_SCHEMA,
     RETENTION_SCHEMA,
     *group_table.GROUP_SCHEMA,
+    *line_index.LINE_INDEX_SCHEMA,
 )
 """The SQL statements that prepare a journal for being shared. They are idempotent."""
 
 LATEST_STEPS: Final = 8
 """The maximum number of steps of counting before a `ReadLatest` is answered. The next `ReadLatest`
 continues the count."""
+
+UPKEEP_STEPS: Final = 20
+"""The steps of indexing in one `upkeep`. A whole journal takes many, and other work goes on between
+them."""
 
 
 def _run_one_step(steps: Steps[None]) -> bool:
@@ -101,6 +107,8 @@ class History:
         self._totals_copy = group_copy.TotalsCopy(connection)
         self.overdue_ms: int | None = None
         """Journal lines from before this wall time remain to be deleted."""
+        self._is_index_due = True
+        self._indexing: Steps[None] | None = None
         self._expired_quarter: int | None = None
         self._lacks_draft = False
         """Whether counts were discarded that `ListChanges` may already have listed."""
@@ -123,17 +131,17 @@ class History:
         self._counter.census = batch.census
         self._counter.shared_since_ms = batch.shared_since_ms
         if batch.journal_moved or batch.journal_erased:
-            self._totalling = None
+            self._totalling, self._is_index_due = None, True
         for moved in batch.journal_moved:
             self._move(moved)
         for erased in batch.journal_erased:
             self.erasures.add(erased)
         if (before_ms := batch.journal_before) is not None:
-            self.overdue_ms = before_ms
+            self.overdue_ms, self._is_index_due = before_ms, True
             quarter, self._expired_quarter = self._expired_quarter, before_ms // QUARTER_MS
             is_due = quarter != self._expired_quarter or self._has_lines_before(before_ms)
             if is_due and not self.erasures.exist():
-                self.expire(before_ms)  # Otherwise `finish_expiry` only counts, in a draft.
+                self.expire(before_ms)  # Otherwise `upkeep` only counts, in a draft.
 
     def _has_lines_before(self, before_ms: int) -> bool:
         sql = "SELECT 1 FROM journal WHERE at_ms < ?"
@@ -213,14 +221,30 @@ class History:
         if self._totalling and _run_one_step(self._totalling):
             self._totalling, self.must_commit = None, True
 
-    def finish_expiry(self) -> Steps[None]:
-        """Delete the lines from before `overdue_ms`."""
-        return self._after_erasures(self._finish_expiry())
+    @property
+    def has_upkeep(self) -> bool:
+        """Whether `upkeep` may have work. That is so after a start, and then once a minute."""
+        return self.overdue_ms is not None or self._is_index_due or bool(self._indexing)
 
-    def _finish_expiry(self) -> Steps[None]:
+    def upkeep(self) -> Steps[None]:
+        """Delete the lines from before `overdue_ms`, and index some of the others."""
+        return self._after_erasures(self._upkeep())
+
+    def _upkeep(self) -> Steps[None]:
         while self.overdue_ms is not None:
             self.expire(self.overdue_ms)
             yield
+        self._indexing = self._indexing or self._index()
+        for _ in range(UPKEEP_STEPS):
+            steps, self._indexing = self._indexing, None  # An error ends a generator.
+            if _run_one_step(steps):
+                return
+            self._indexing = steps
+            yield
+
+    def _index(self) -> Steps[None]:
+        self._is_index_due = False
+        yield from line_index.add_blocks(self.connection)
 
     def _after_erasures[T](self, steps: Steps[T]) -> Steps[T]:
         """The same work, with each step delayed until no erasure is unfinished."""

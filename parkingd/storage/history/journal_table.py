@@ -30,7 +30,8 @@ from parkingd.storage.disk.columns import SIGN, signed
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value, insert_rows
 from parkingd.storage.history.journal_start import own_beginning_ms
-from parkingd.storage.history.shared_lines import DUPLICATE, UNINDEXED_SUFFIX
+from parkingd.storage.history.line_index import HAS_SECOND_PLATE, LAST_SEQ, Wanted, next_candidates
+from parkingd.storage.history.shared_lines import DUPLICATE, OF_SEQS, UNINDEXED_SUFFIX
 
 LINES_READ_MAX: Final = 10_000
 """Lines scanned in one slice: 10 ms, after which commits can proceed."""
@@ -58,7 +59,6 @@ JOURNAL_SCHEMA: Final = (
     "CREATE INDEX journal_time ON journal (at_ms)",
 )
 
-_HAS_SECOND_PLATE: Final = " OR ".join(f"instr(detail, '\"{key}\"')" for key in SECOND_PLATES)
 _IS_SECOND_PLATE: Final = " OR ".join(
     f"instr(detail, ?) AND type != '{DENIED}'" if key == USED_BY else "instr(detail, ?)"
     for key in SECOND_PLATES
@@ -132,24 +132,26 @@ def insert_lines(
 
 
 def read_lines(connection: sqlite3.Connection, query: LineQuery) -> LineSlice:
-    """Read one slice of the journal, `LINES_READ_MAX` numbers at most. Raises sqlite3.Error."""
+    """Read one slice of the journal, about `LINES_READ_MAX` lines at most. Raises sqlite3.Error."""
     (oldest,) = connection.execute("SELECT min(seq) FROM journal WHERE seq > 0").fetchone()
     is_first = query.after == 0 and query.filter.has_period
     begins_ms = own_beginning_ms(connection) if is_first else None
     if oldest is None or oldest > query.upto:
         return LineSlice((), query.upto, oldest, begins_ms)
-    first = next_seq(connection, query.after) or query.upto + 1
-    last = min(query.upto, first + LINES_READ_MAX - 1)
+    wanted = Wanted.by_filter(query.filter)
+    scanned = next_candidates(connection, wanted, query.after, query.upto, LINES_READ_MAX)
+    if scanned is None:
+        return LineSlice((), query.upto, oldest, begins_ms)
     where, parameters = filter_conditions(connection, query.filter)
-    conditions = " AND ".join([*where, _unseen_condition(query.unseen), "seq BETWEEN ? AND ?"])
+    conditions = " AND ".join([*where, _unseen_condition(query.unseen), scanned.condition])
     sql = f"SELECT * FROM journal WHERE {conditions} ORDER BY seq LIMIT ?"
     with decoding("a line of the journal"):
-        rows = connection.execute(sql, [*parameters, first, last, query.limit])
+        rows = connection.execute(sql, [*parameters, *scanned.values, query.limit])
         lines = tuple(map(_published, map(_line, rows)))
-    upto = lines[-1].seq if len(lines) == query.limit else last
-    sql = "SELECT max(seq) FROM journal WHERE seq BETWEEN ? AND ? AND type = ? AND +at_ms >= ?"
-    values = first, upto, SNAPSHOT_JOINED, query.unseen.since_ms
-    (snapshot,) = connection.execute(sql, values).fetchone()
+    upto = lines[-1].seq if len(lines) == query.limit else scanned.upto
+    sql = f"SELECT max(seq) FROM journal WHERE seq <= ? AND {scanned.condition}"
+    values = upto, *scanned.values, SNAPSHOT_JOINED, query.unseen.since_ms
+    (snapshot,) = connection.execute(f"{sql} AND type = ? AND +at_ms >= ?", values).fetchone()
     return LineSlice(lines, upto, oldest, begins_ms, snapshot)
 
 
@@ -160,13 +162,6 @@ def _unseen_condition(unseen: Unseen) -> str:
     )
     by_dot = f"CASE replica{cases} END" if cases else "NULL"
     return f"ifnull({by_dot}, +at_ms >= {unseen.since_ms:d})"
-
-
-def next_seq(connection: sqlite3.Connection, after: int) -> int | None:
-    """The number of the first line above this one, which may lie beyond a long gap."""
-    sql = "SELECT min(seq) FROM journal WHERE seq > ?"
-    seq: int | None = connection.execute(sql, (after,)).fetchone()[0]
-    return seq
 
 
 def filter_conditions(
@@ -280,34 +275,35 @@ def move_lines(connection: sqlite3.Connection, moved: MovedLines) -> None:
 
 
 def scan_for_plates(
-    connection: sqlite3.Connection, keys: Collection[str], after: int
+    connection: sqlite3.Connection, keys: Collection[str], after: int, *, has_index: bool = True
 ) -> tuple[int, list[Occurrence]] | None:
     """Scan the next lines after this number, own or copied. Returns the last number, and the lines
     that may have the plates of these erased keys; None if there is no further line. Raises
     sqlite3.Error."""
+    wanted = Wanted.by_erased_keys(keys) if has_index else Wanted()
+    scanned = next_candidates(connection, wanted, after, LAST_SEQ, LINES_HASHED_MAX)
+    if scanned is None:
+        return None
+    lines = f"FROM journal WHERE {scanned.condition}"
     with decoding("a line of the journal"):
-        upto, seconds, text = connection.execute(
-            f"SELECT max(seq), sum({_HAS_SECOND_PLATE}), group_concat(plate, ' ') FROM"
-            f" (SELECT * FROM journal WHERE seq > ? ORDER BY seq LIMIT {LINES_HASHED_MAX})",
-            (after,),
-        ).fetchone()
+        sql = f"SELECT sum({HAS_SECOND_PLATE}), group_concat(plate, ' ') {lines}"
+        seconds, text = connection.execute(sql, scanned.values).fetchone()
         stored = set((text or "").split())
         plates = set(erased_among(stored, keys))
         if not (text or "").isascii():
             bare = erased_among(set(map(without_region, stored)), keys)
             plates.update(it for it in stored if bare and without_region(it) in bare)
         sql = (
-            "SELECT * FROM journal WHERE seq > ? AND seq <= ?"
-            f" AND ({_HAS_SECOND_PLATE} OR plate IN ({','.join('?' * len(plates))}))"
+            f"SELECT * {lines} AND ({HAS_SECOND_PLATE} OR plate IN ({','.join('?' * len(plates))}))"
         )
-        values = [after, upto, *plates]
+        values = [*scanned.values, *plates]
         found = list(map(_line, connection.execute(sql, values))) if plates or seconds else []
-    return None if upto is None else (upto, found)
+    return scanned.upto, found
 
 
 def lines_at(connection: sqlite3.Connection, seqs: Sequence[int]) -> list[Occurrence]:
     """The lines with these numbers, with all their details. Raises sqlite3.Error."""
-    sql = "SELECT * FROM journal WHERE seq IN (SELECT value FROM json_each(?))"
+    sql = f"SELECT * FROM journal WHERE {OF_SEQS}"
     with decoding("a line of the journal"):
         return list(map(_line, connection.execute(sql, (json.dumps(seqs),))))
 

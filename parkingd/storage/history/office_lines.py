@@ -1,19 +1,18 @@
 """Reads the journal for the office: the latest lines of each gate, and the search for plates.
 
-Neither has an index in the database, which every entry would have to maintain. Both raise
-sqlite3.Error.
+Both raise sqlite3.Error.
 """
 
 import json
 import sqlite3
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from functools import cache
 from heapq import nlargest
-from itertools import chain
-from operator import itemgetter
+from itertools import zip_longest
+from operator import attrgetter, itemgetter
 from typing import Any, Final
 
-from parkingd.core.plates.normalization import is_unreadable
 from parkingd.protocol.api.event_types import AT_BARRIER, AT_GATE, QUARTER_MS
 from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch
 from parkingd.protocol.values.limits import GATES_MAX
@@ -29,11 +28,13 @@ from parkingd.storage.history.counts_table import (
     last_with_cars,
 )
 from parkingd.storage.history.journal_table import TIME_MS_MAX
+from parkingd.storage.history.line_index import CarPlates, car_plates
 from parkingd.storage.history.past_search import shown
 from parkingd.storage.history.shared_lines import (
     FIRST_COPY,
     IS_REPEAT,
     IS_SHARED,
+    OF_SEQS,
     last_copy,
     select,
     select_any,
@@ -41,6 +42,9 @@ from parkingd.storage.history.shared_lines import (
 
 BLOCK_LINES: Final = 4_096
 """Lines that one step scans: 1 to 5 ms."""
+
+FETCHED_MIN: Final = 100
+"""A search collects this many candidates for one query."""
 
 KEPT: Final = 16
 """The number of lines that are remembered in each list. Some may still turn out to be repeats."""
@@ -55,12 +59,8 @@ _LIST: Final = f"""CASE WHEN type IN {AT_BARRIER} THEN -gate WHEN NOT ({_IS_SHOW
 """The SQL expression for the list to which a line belongs: N for the cars of gate N, -N for the
 lines about its barrier, `_CORRECTIONS` + N for the corrections of its cars, and 0 for the changes
 by people. A person's correction is in two lists."""
-_OF_SEQS: Final = "seq IN (SELECT value FROM json_each(?))"
 _OF_PERIOD: Final = "FROM journal WHERE at_ms >= ? AND at_ms < ?"
-_PLATES: Final = """SELECT max(at_ms), group_concat(plate, '\n') FROM journal
-    WHERE seq BETWEEN ? AND ?"""
-_CARS: Final = f"""seq BETWEEN ? AND ? AND plate IN (SELECT value FROM json_each(?))
-    AND at_ms >= ? AND type IN {AT_GATE} AND {_IS_SHOWN}"""
+_CARS: Final = f"{OF_SEQS} AND plate IS NOT NULL AND at_ms >= ? AND {_IS_SHOWN}"
 
 
 class LatestLines:
@@ -91,7 +91,7 @@ class LatestLines:
                 yield
         self._scanned = [last for _, last in ranges]
         seqs = json.dumps([seq for kept in self._lists.values() for _, seq in kept])
-        at_barrier = select_any(connection, f"{_OF_SEQS} AND type IN {AT_BARRIER}", seqs)
+        at_barrier = select_any(connection, f"{OF_SEQS} AND type IN {AT_BARRIER}", seqs)
         return _lines(connection, seqs), tuple(map(shown, reversed(at_barrier)))
 
     def _scan_counted(self, since_ms: int) -> Steps[list[int]]:
@@ -149,37 +149,45 @@ class LatestLines:
 
 
 def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[PastSlice]:
-    """Find the latest line of each plate that matches a search. Read the plates of all lines, block
-    by block. Then search the blocks, the newest first, and fetch only those lines that can improve
-    the result."""
+    """Find the latest line of each plate that matches a search, the best matches first."""
     blocks = []
-    for first, last in chain(*(_blocks(connection, *it) for it in _seq_ranges(connection))):
-        with decoding("a line of the journal"):
-            newest_ms, plates = connection.execute(_PLATES, (first, last)).fetchone()
-        if plates:
-            blocks.append((newest_ms, first, last, plates))
+    for block in car_plates(connection):
+        blocks.append(block)
         yield
+    blocks.sort(key=attrgetter("newest_ms"), reverse=True)
     search = PlateSearch(query.text)
-    count = query.limit + 1
-    blocks.sort(reverse=True)
     seqs: list[int] = []
     for match in MATCHES:
-        latest: dict[str, tuple[int, int]] = {}
-        for newest_ms, first, last, plates in blocks:
-            final = {plate for plate, (at_ms, _) in latest.items() if at_ms >= newest_ms}
-            if len(seqs) + len(final) >= count:
-                break
-            found = (it for it in search.find(plates, match) if it not in final)
-            if wanted := [it for it in found if not is_unreadable(it)]:
-                values = first, last, json.dumps(wanted), query.since_ms
-                for plate, at_ms, seq in _select_rows(
-                    connection, "plate, at_ms, seq", _CARS, *values
-                ):
-                    latest[plate] = max(latest.get(plate, (0, 0)), (at_ms, seq))
-                latest = dict(nlargest(count - len(seqs), latest.items(), key=itemgetter(1)))
-            yield
-        seqs += (seq for _, seq in latest.values())
+        if room := query.limit + 1 - len(seqs):
+            seqs += yield from _latest_matches(connection, blocks, search, match, query, room)
     return PastSlice(_lines(connection, json.dumps(seqs)), None)
+
+
+def _latest_matches(
+    connection: sqlite3.Connection,
+    blocks: Sequence[CarPlates],
+    search: PlateSearch,
+    match: str,
+    query: FindPlates,
+    count: int,
+) -> Steps[list[int]]:
+    """The seqs of the latest lines of the ``count`` most recent plates that match in this way.
+    ``blocks`` has the newest first, so the search ends at one that cannot improve the result."""
+    match_of = cache(search.match)
+    latest: dict[str, tuple[int, int]] = {}
+    seqs: list[int] = []
+    for block, older in zip_longest(blocks, blocks[1:]):
+        seqs += [block.seqs[it] for it in search.places(block.plates, match)]
+        if older is None or len(seqs) >= FETCHED_MIN:
+            values = json.dumps(seqs), query.since_ms
+            for plate, at_ms, seq in _select_rows(connection, "plate, at_ms, seq", _CARS, *values):
+                if match_of(plate) == match:
+                    latest[plate] = max(latest.get(plate, (0, 0)), (at_ms, seq))
+            latest, seqs = dict(nlargest(count, latest.items(), key=itemgetter(1))), []
+            if older and sum(at_ms > older.newest_ms for at_ms, _ in latest.values()) == count:
+                break
+        yield
+    return [seq for _, seq in latest.values()]
 
 
 def _seq_ranges(connection: sqlite3.Connection) -> list[tuple[int, int]]:
@@ -210,4 +218,4 @@ def _select_rows(
 
 
 def _lines(connection: sqlite3.Connection, seqs: str) -> tuple[Occurrence, ...]:
-    return tuple(map(shown, select(connection, f"{_OF_SEQS} AND NOT {IS_REPEAT}", seqs)[::-1]))
+    return tuple(map(shown, select(connection, f"{OF_SEQS} AND NOT {IS_REPEAT}", seqs)[::-1]))

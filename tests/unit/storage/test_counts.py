@@ -43,7 +43,7 @@ def commit(database: Database, batch: Persist) -> None:
     database.apply(batch)
     database.commit()
     database.begin()
-    run_steps(database.history.finish_expiry())
+    run_steps(database.history.upkeep())
     database.commit()
 
 

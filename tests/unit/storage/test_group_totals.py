@@ -156,7 +156,7 @@ def test_a_rebuilt_database_keeps_the_totals(tmp_path: Path, loses_progress: boo
     with closing(Database.open(tmp_path / "db")) as database:
         database.begin()
         database.apply(Persist(1, journal=lines_of(passages), journal_before=START + DAY_MS))
-        run_steps(database.history.finish_expiry())
+        run_steps(database.history.upkeep())
         database.connection.execute("DELETE FROM group_progress WHERE ?", (loses_progress,))
         database.commit()
     rebuild_at_start(tmp_path / "db", "a test")

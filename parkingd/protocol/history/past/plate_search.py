@@ -5,11 +5,13 @@ The searches of the replicated state and of the journal both use these rules.
 
 import re
 import unicodedata
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import accumulate, pairwise
 from typing import Final
 
+from parkingd.core.events.records import Listed
 from parkingd.core.plates.normalization import REGION_MARK, without_region
-from parkingd.core.plates.similarity import folded_text, plate_distance
+from parkingd.core.plates.similarity import folded_bytes, folded_text, plate_distance
 
 EXACT: Final = "exact"
 PART: Final = "part"
@@ -20,57 +22,78 @@ PERMIT: Final = "permit"
 HOLDER: Final = "holder"
 NOTE: Final = "note"
 _RANKS: Final = (EXACT, PERMIT, HOLDER, PART, NOTE, SIMILAR)
+_REGIONS: Final = re.compile(f"{REGION_MARK}.*")
+_NOT_IN_PERMIT: Final = re.compile(r"[^\w\n]|_")
+"""Matches the separators, which the name of a permit is compared without."""
 _ACCENTS: Final = re.compile("[\u0300-\u036f]")
 
 SIMILAR_LENGTH_MIN: Final = 4
 """The shortest text for which similar plates are searched. A shorter text is one edit away from too
 many plates."""
 
+_ANY_CHARACTER: Final = (".", r"[\xc0-\xdf].", r"[\xe0-\xef]..", r"[\xf0-\xff]...")
+"""The patterns for one character of UTF-8, by its length."""
+
 
 class PlateSearch:
     """Finds ``text``, a key without a region, among plate keys that are given one to a line.
 
-    Regular expressions select the candidates, so that no Python runs for the other keys.
+    Regular expressions on UTF-8 select the candidates, so that no Python runs for the other keys.
+    Each begins with a literal, which `re` finds quickly, and `bytes.find` twice as quickly.
     """
 
     def __init__(self, text: str) -> None:
         self._text = text
         form = folded_text(text)
         head, tail = form[: len(form) // 2], form[len(form) // 2 :]
-        # An edit leaves one half unchanged. Each pattern begins with it, which `re` finds quickly.
+        # An edit leaves one half unchanged.
         heads = "|".join(f"(?<=\n{it}{tail})" for it in _edits(head))
-        similar = (f"\n{head}(?:{'|'.join(_edits(tail))})(?=\n)", f"{tail}(?=\n)(?:{heads})")
+        tails = "|".join(_edits(tail))
+        similar = [(head, f"(?<=\n{head})(?:{tails})(?=\n)"), (tail, f"(?=\n)(?:{heads})")]
+        patterns = {
+            EXACT: [(text, f"(?<=\n{text})(?=\n)")],
+            PART: [(text, "")],
+            SIMILAR: similar if len(text) >= SIMILAR_LENGTH_MIN else [],
+        }
         self._patterns = {
-            EXACT: [re.compile(f"\n{text}(?=[\n{REGION_MARK}])")],
-            PART: [re.compile(text)],
-            SIMILAR: list(map(re.compile, similar)) if len(text) >= SIMILAR_LENGTH_MIN else [],
+            match: [(start.encode(), re.compile((start + rest).encode())) for start, rest in each]
+            for match, each in patterns.items()
         }
 
-    def find(self, keys: str, match: str) -> Iterator[str]:
-        """The distinct keys that match in this way. ``keys`` has one key in each line."""
-        keys = f"\n{keys}\n"
-        scanned = folded_text(keys).replace(REGION_MARK, "\n") if match == SIMILAR else keys
-        seen = set()
-        for pattern in self._patterns[match]:
-            for hit in pattern.finditer(scanned):
-                line_start = keys.rindex("\n", 0, hit.end()) + 1
-                line_end = keys.index("\n", hit.end())
-                key = keys[line_start:line_end]
-                if key not in seen and self._match(without_region(key)) == match:
-                    yield key
-                seen.add(key)
+    def find(self, keys: Iterable[str], count: int) -> dict[str, str]:
+        """Those of these keys that match, each with the kind of its match. At most ``count``
+        candidates are examined for each kind."""
+        lines = list(keys)
+        plates = _REGIONS.sub("", "\n".join([*lines, ""])).encode()
+        places = (it for match in MATCHES for it in self.places(plates, match)[:count])
+        return {lines[it]: match for it in places if (match := self.match(lines[it]))}
 
-    def _match(self, plate: str) -> str | None:
+    def places(self, plates: bytes, match: str) -> list[int]:
+        """The numbers of the lines that may match in this way, from 0. Each line of ``plates`` is a
+        key without a region."""
+        scanned = b"\n" + (folded_bytes(plates) if match == SIMILAR else plates)
+        hits: list[int] = []
+        for literal, pattern in self._patterns[match]:
+            if (first := scanned.find(literal)) >= 0:
+                hits += (it.start() for it in pattern.finditer(scanned, first))
+        spans = pairwise([1, *sorted(hits)])
+        return list(accumulate(scanned.count(b"\n", *span) for span in spans))
+
+    def match(self, key: str) -> str | None:
+        """How this key matches, if it does."""
+        plate = without_region(key)
         if self._text in plate:
             return EXACT if plate == self._text else PART
-        return None if plate_distance(self._text, plate) is None else SIMILAR
+        is_long = len(self._text) >= SIMILAR_LENGTH_MIN
+        return SIMILAR if is_long and plate_distance(self._text, plate) is not None else None
 
 
 def _edits(form: str) -> list[str]:
-    """A pattern for each substitution, deletion and insertion."""
-    places = range(len(form))
-    changed = [form[:at] + it + form[at + 1 :] for at in places for it in (".", "")]
-    return [*changed, *(f"{form[:at]}.{form[at:]}" for at in places), f"{form}."]
+    """A pattern for each deletion, substitution and insertion. Each has a fixed length."""
+    gaps = [(form[:at], form[at + 1 :]) for at in range(len(form))]
+    deleted = [head + tail for head, tail in gaps]
+    gaps += [(form[:at], form[at:]) for at in range(len(form) + 1)]
+    return deleted + [head + it + tail for head, tail in gaps for it in _ANY_CHARACTER]
 
 
 class TextSearch:
@@ -81,19 +104,24 @@ class TextSearch:
     def __init__(self, text: str) -> None:
         form = _searched_form(text).replace(",", " ").strip()
         self._words = set(form.split())
-        self._permit = _permit_form(text)
+        self._longest = max(sorted(self._words), key=len, default=None)
+        self._permit = _NOT_IN_PERMIT.sub("", form.replace("\n", ""))
         self._is_short = form.isascii() and len(form) <= 2
 
-    def match(self, holder: str, note: str, permit: str) -> str | None:
-        """How an entry of the list matches, if it does."""
-        if permit and self._permit and _permit_form(permit) == self._permit:
-            return PERMIT
-        if not (self._words and self._is_in(f"{holder} {note}")):
-            return None
-        return HOLDER if self._is_in(holder) else NOTE
+    def matches(self, entries: Sequence[Listed]) -> Iterator[tuple[str, str]]:
+        """The plates of those of these entries that match, each with the kind of its match."""
+        holders = _searched_lines([it.terms.holder for it in entries]).split("\n")
+        notes = _searched_lines([it.reason for it in entries]).split("\n")
+        permits = _searched_lines([it.terms.permit for it in entries])
+        forms = zip(holders, notes, _NOT_IN_PERMIT.sub("", permits).split("\n"), strict=True)
+        word = self._longest
+        for entry, (holder, note, permit) in zip(entries, forms, strict=False):
+            if permit and permit == self._permit:
+                yield entry.plate, PERMIT
+            elif word and (word in holder or word in note) and self._is_in(f"{holder} {note}"):
+                yield entry.plate, HOLDER if self._is_in(holder) else NOTE
 
-    def _is_in(self, text: str) -> bool:
-        form = _searched_form(text)
+    def _is_in(self, form: str) -> bool:
         within = form.replace(",", " ").split() if self._is_short else form
         return all(map(within.__contains__, self._words))
 
@@ -105,9 +133,9 @@ def _searched_form(text: str) -> str:
     return _ACCENTS.sub("", unicodedata.normalize("NFKD", text)).upper().casefold()
 
 
-def _permit_form(text: str) -> str:
-    """The name of a permit without case, accents and separators."""
-    return "".join(filter(str.isalnum, _searched_form(text)))
+def _searched_lines(texts: list[str]) -> str:
+    """The `_searched_form` of these texts, one to a line. One conversion is faster than many."""
+    return _searched_form("\n".join([it.replace("\n", " ") for it in texts]))
 
 
 def ranked(found: Mapping[str, str], seen_ms: Mapping[str, int]) -> list[str]:
