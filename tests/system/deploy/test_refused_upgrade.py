@@ -80,9 +80,10 @@ def test_an_upgrade_that_would_not_start_is_refused_with_its_remedy(
     "script",
     [
         drop_in("LoadCredential=tokens:/srv/tokens", "Environment=PARKINGD_API_TOKENS=%d/tokens"),
+        drop_in("LoadCredential=tokens:a-name-in-the-credential-store"),
         f"chgrp root {ETC}/api-cert-key; {drop_in('SupplementaryGroups=root')}",
     ],
-    ids=["a credential", "a supplementary group"],
+    ids=["a credential", "a stored credential", "a supplementary group"],
 )
 def test_a_file_that_the_unit_makes_readable_is_no_obstacle(machine: Machine, script: str) -> None:
     machine.shell(script)
