@@ -8,6 +8,9 @@ that the command did not know writes the register for that key: see `core.state.
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from heapq import nsmallest
+from itertools import chain, filterfalse
+from operator import attrgetter
 from typing import Final
 
 from parkingd.carpark.access.audit_lines import record_action
@@ -17,7 +20,7 @@ from parkingd.carpark.operator.list_warnings import naming, other_entries
 from parkingd.carpark.readings.car_repairs import invalid_plate
 from parkingd.core.cars.plate_list import PlateListState
 from parkingd.core.cars.tickets import Ticket
-from parkingd.core.events.erased import erased_among, erased_key, erasure_register
+from parkingd.core.events.erased import erased_key, erasure_register
 from parkingd.core.events.kinds import Setting
 from parkingd.core.plates.normalization import (
     legacy_key,
@@ -45,6 +48,9 @@ MOVED_KEPT: Final = Coded(
     "its entry was moved from or to these plates, which keep its note until you forget them too: ",
     "moved_plates_kept",
 )
+
+SLICE_SPELLINGS: Final = 1_000
+"""The plate keys that `SpellingErasure` checks each second, in less than 10 ms."""
 
 
 def with_journal(command: ForgetPlate, lines: Sequence[Occurrence] | None) -> ForgetPlate:
@@ -169,18 +175,24 @@ class SpellingErasure:
         is_due = bool(state.stays.erased) and self._searched is not state.stays.erasure_stamp
         if not (is_due or spellings) or not self._may_mint(now):
             return
-        if is_due:
-            for bare in erased_among(state.stays.bare_keys(), state.stays.erased):
-                spellings.update(state.stays.spellings(bare))
-            spellings.update(entry.plate for entry in state.plate_list.entries.values())
-            plates = (effect.plate for effect in state.stays.requests.values())
-            # The plate of a car that has a stay or a tombstone is among the spellings.
-            spellings.update(it for it in plates if not (it.isascii() or state.stays.is_stored(it)))
-        for plate in sorted(it for it in spellings if lacks_register(state, it)):
-            body = Setting(erasure_register(erased_key(plate)), ONE_REGION, None)
-            replica.mint_at(body, covered_until(state, plate))
-        spellings.clear()
-        self._searched = state.stays.erasure_stamp
+        if is_due and not spellings:  # Erasures that arrive during a search share the next one.
+            spellings.update(_other_spellings(state))
+            is_due = False
+        for plate in nsmallest(SLICE_SPELLINGS, spellings):
+            spellings.remove(plate)
+            if lacks_register(state, plate):
+                body = Setting(erasure_register(erased_key(plate)), ONE_REGION, None)
+                replica.mint_at(body, covered_until(state, plate))
+        if not is_due:  # These registers need no search of their own.
+            self._searched = state.stays.erasure_stamp
+
+
+def _other_spellings(state: LotState) -> Iterator[str]:
+    """The keys of the state that may differ from their bare key. A key may occur twice."""
+    stays = state.stays
+    of_stays = chain.from_iterable(map(stays.spellings, stays.bare_keys()))
+    records = chain(state.plate_list.entries.values(), stays.requests.values())
+    return filterfalse(str.isascii, chain(of_stays, map(attrgetter("plate"), records)))
 
 
 def _unreachable(shared: NodeContext) -> list[str]:

@@ -44,7 +44,7 @@ class Erasures:
                     self._capped[key] = register
         if until:
             self._stays.erase(until)
-            self._plate_list.erase(until)
+            self._plate_list.erase(until, self._stays.plates_being_erased)
 
     def extend(self, now: HybridTime) -> None:
         """Extend each capped erasure to the present."""

@@ -203,8 +203,8 @@ class GroupCounts:
         self._marked |= self._stays.occupied({text, *self._stays.spellings(text)})
 
     def _mark_groups(self, keys: set[str]) -> None:
-        for entry in self._plates.entries.values() if keys else ():
-            if group_key(entry.group) in keys:
+        for key in keys:
+            for entry in self._plates.of_group(key):
                 self._mark_text(without_region(entry.plate))
 
     def _recount(self, slot: str, now_ms: int) -> None:

@@ -116,8 +116,9 @@ _BEFORE: Final = {
 
 
 def all_requests() -> list[Request]:
-    """The variants, and then each verb that can be timed: first those that change nothing."""
-    verbs = sorted(VERBS.values(), key=lambda it: it.changes)
+    """The variants, and then each verb that can be timed: first those that change nothing, and
+    last the erasure, whose background work would count for the requests after it."""
+    verbs = sorted(VERBS.values(), key=lambda it: (it.changes, it.name == "forget_plate"))
     own = [Request(it.name, it.name, before=_BEFORE.get(it.name, ())) for it in verbs]
     return [*VARIANTS, *(it for it in own if it.verb not in NOT_TIMED)]
 

@@ -470,7 +470,7 @@ def test_a_spelling_waits_until_the_node_may_record_its_erasure() -> None:
 
 @pytest.mark.slow
 def test_all_cars_are_searched_for_other_spellings_only_once_for_each_erasure(monkeypatch) -> None:
-    monkeypatch.setattr(erasure, "erased_among", search := Mock(wraps=erasure.erased_among))
+    monkeypatch.setattr(erasure, "_other_spellings", search := Mock(wraps=erasure._other_spellings))
     (a,) = Stage().found("a")
     for count, plate in enumerate(("KA314", "MZ271")):
         assert search.call_count == count

@@ -152,7 +152,7 @@ def test_every_stay_is_listed_once_over_pages_while_the_lot_changes() -> None:
         a.track(f"KN{step}")
         a.exit(f"KA{4_000 + step}")
     pages = a.replies[handle]
-    assert len(pages) == 3
+    assert len(pages) == 5
     plates = [
         row[ROW_PLATE] for page in pages if isinstance(page, VehicleList) for row in page.rows
     ]
