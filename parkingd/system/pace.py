@@ -10,8 +10,9 @@
 import time
 from typing import Final
 
-STEP_S: Final = 0.02
-"""A camera's request needs about ten turns of the event loop, and each may wait for one step."""
+STEP_S: Final = 0.01
+"""A camera's request needs about ten turns of the event loop, and each may wait for one step. With
+its last unit and its effects, a step holds the loop for less than twice this time."""
 
 STEP_BYTES: Final = 256 * 1024
 """A commit may wait for the sync of one step: 50 ms on a card that writes 5 MB/s."""

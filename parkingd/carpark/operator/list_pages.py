@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from heapq import heapify, heappop
 from typing import Final
 
 from parkingd.carpark.api.commands import ReadList
@@ -39,11 +40,13 @@ def _pages(state: LotState, group: str, now_ms: int) -> Iterator[PlateList]:
     operator removes them, or until a full list needs their place."""
     views: list[KeyEntries] = []
     count = 0
-    for key in state.plate_list.listed_keys(group):
+    keys = list({entry.plate for entry in state.plate_list.of_group(group)})
+    heapify(keys)  # Sorting them all at once would take as long as three pages.
+    while keys:
         if count >= PAGE_ENTRIES:
             yield page(state, _of_group(views, group, now_ms), now_ms)
             views, count = [], 0
-        views.append(state.plate_list.view(key))
+        views.append(state.plate_list.view(heappop(keys)))
         count += len(views[-1].stored)
     yield page(state, _of_group(views, group, now_ms), now_ms)
 

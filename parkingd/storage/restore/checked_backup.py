@@ -114,7 +114,7 @@ def check_backup(file: Path, folder: Path, accepted: Collection[str] = ()) -> Ch
         state.metadata,
         physical_ms(state.clock.last),
         state.stays.visible_count,
-        len(state.plate_list.listed_keys()),
+        state.plate_list.key_count,
     )
 
 

@@ -28,6 +28,13 @@ def test_a_failed_removal_stops_the_import(node: Importer) -> None:
     assert listed(node) == ["NEW1", "OLD1", "OLD2"]
 
 
+def test_an_unchanged_file_sends_no_row(node: Importer) -> None:
+    file, refused = Import("KA1\nKA2", **STAFF), Failing("list_rows", 1, is_carried_out=False)
+    assert node.send("command", file, refused)[0] != 0
+    node.command(file)
+    assert node.send("command", file, Failing("list_rows", 1, is_carried_out=False))[0] == 0
+
+
 def test_a_row_that_the_node_refuses_says_nothing_of_removals_if_there_are_none(
     node: Importer, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -32,7 +32,7 @@ HANDLE = 1_000
 BATCH_DELAY_MS = round(1_000 * BATCH_DELAY_S)
 REST_MS_MAX = round(1_000 * REST_S_MAX)
 
-UNIT_MS = 6
+UNIT_MS = 3
 """How long one unit of background work takes on the fake clock."""
 STEP_UNITS = round(1_000 * STEP_S) // UNIT_MS + 1
 STEP_MS = STEP_UNITS * UNIT_MS

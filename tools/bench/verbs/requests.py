@@ -5,6 +5,7 @@ else from the argument's name, else from its type. Arguments have their names of
 """
 
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from secrets import token_hex
 from typing import Any, Final, NamedTuple
@@ -14,6 +15,7 @@ from parkingd.carpark.api import commands
 from parkingd.carpark.api.arguments import TIME, Argument, Choice, Number, Text
 from parkingd.carpark.api.commands import Verb
 from parkingd.core.lot.registers import RULES
+from parkingd.protocol.values.limits import IMPORT_ROWS_MAX
 from parkingd.web.api.verbs import PATH_VERBS
 from tools.bench.verbs.record import DAY, GATES, GROUPS, SMALL_GROUP
 from tools.bench.verbs.site import CAMERA, TIME_ZONE, Site
@@ -84,6 +86,18 @@ def _last_minute(_: Site) -> Values:
     return {"since": _ago(timedelta(minutes=1))}
 
 
+def _changed_tickets(site: Site) -> Values:
+    note = site.record.new_plate()
+    return {"rows": [replace(it, reason=note) for it in site.record.valid[:IMPORT_ROWS_MAX]]}
+
+
+def _past_cars(site: Site) -> Values:
+    came, left = _ago(DAY / 12), _ago(DAY / 24)
+    return {
+        "rows": [PastCar(site.record.new_plate(), 1, came, left) for _ in range(IMPORT_ROWS_MAX)]
+    }
+
+
 VARIANTS: Final = (
     Request("a plate's history", "past", _regular, goal_ms=50),
     Request("a plate's lines", "journal", _regular, goal_ms=50),
@@ -95,6 +109,8 @@ VARIANTS: Final = (
     Request("a month by group", "group_report", _month, goal_ms=300),
     Request("a month by day", "report", lambda it: _month(it) | {"by": "day"}),
     Request("an unchanged file of tickets", "list_rows", lambda it: {"rows": it.record.valid}),
+    Request("500 changed tickets", "list_rows", _changed_tickets),
+    Request("500 past cars", "import_rows", _past_cars),
     Request("the list of a small group", "list", lambda _: {"group": SMALL_GROUP}),
     Request("the list of a large group", "list", lambda _: {"group": GROUPS[0]}),
     Request("the list of one plate", "list", _regular),
