@@ -17,7 +17,7 @@ from parkingd.protocol.history.past.counting import digest_of
 from parkingd.protocol.history.past.group_totals import Progress
 from parkingd.protocol.values.past import TakeTotals, TotalsPage, TotalsTaken
 from parkingd.storage.disk.statements import insert_rows
-from parkingd.storage.history import group_table
+from parkingd.storage.history import finished_stays, group_table
 from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.counts_table import READ_MS_MAX
 from parkingd.storage.history.group_table import TABLE
@@ -101,5 +101,6 @@ class TotalsCopy:
         is_whole &= bool(connection.execute(f"SELECT 1 FROM {_COPY}").fetchone())
         if is_whole and theirs < own:
             group_table.replace(connection, _COPY, self._progress)
+            finished_stays.discard(connection)
         connection.execute(f"DELETE FROM {_COPY}")
         return TotalsTaken(is_torn=not is_whole)

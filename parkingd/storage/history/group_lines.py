@@ -1,12 +1,14 @@
-"""The report by group, from the stored totals and a replay of the lines that they lack.
+"""The report by group, from the stored totals, the finished stays, and a replay of the rest.
 
 Lines are added to the totals shortly before they expire. Every function raises sqlite3.Error, and
 the lines must have their verdicts.
 """
 
+import json
 import sqlite3
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from heapq import heappop, heappush
+from itertools import batched, chain
 from typing import Final
 
 from parkingd.protocol.api.event_types import QUARTER_MS
@@ -15,13 +17,14 @@ from parkingd.protocol.history.past.group_totals import Progress, Totals
 from parkingd.protocol.history.past.group_usage import LEAD_MS, GroupReplay
 from parkingd.protocol.history.past.verdicts import SharedLine, order, replay_ms
 from parkingd.protocol.values.past import GroupUsages, ReadGroupUsage
-from parkingd.storage.history import group_table
+from parkingd.storage.history import finished_stays, group_table
 from parkingd.storage.history.counter import Steps
 from parkingd.storage.history.counts_table import closed_passages, counted_seq, first_counted_ms
-from parkingd.storage.history.journal_table import LINES_EXPIRED_MAX
+from parkingd.storage.history.journal_table import LINES_EXPIRED_MAX, TIME_MS_MAX
 from parkingd.storage.history.shared_lines import (
     FIRST_COPY,
     IS_SHARED,
+    OF_SEQS,
     last_copy,
     position_of,
     select,
@@ -53,9 +56,17 @@ def _read(
     period = range(since_ms // QUARTER_MS, _rounded_up(until_ms) // QUARTER_MS)
     since_ms = period.start * QUARTER_MS if since_ms < stored.until_ms else since_ms
     until_ms = period.stop * QUARTER_MS if until_ms < stored.until_ms else until_ms
-    replay = GroupReplay(since_ms, until_ms, inside, stored)
-    totals = yield from _replay(connection, replay, since_ms - LEAD_MS)
-    for rows in group_table.pages(connection, period.start):
+    totals = Totals(range(max(since_ms, stored.until_ms), until_ms))
+    first_ms = since_ms - LEAD_MS
+    finished = yield from finished_stays.read(connection, first_ms, totals.exact)
+    for name, times in finished.stays.items():
+        totals.add_times(name, times)
+        yield
+    replay = GroupReplay(since_ms, until_ms, inside, stored, totals)
+    unsorted = chain.from_iterable(_pages_of(connection, finished.unsorted))
+    pages = _pages_of(connection, finished.replayed)
+    yield from _replay(connection, replay, first_ms, pages, unsorted)
+    for rows in group_table.pages_for_report(connection, period):
         for row in rows:
             totals.of(row[1]).add_row(row)
         yield
@@ -70,8 +81,12 @@ def _read(
 def _missing_until_ms(connection: sqlite3.Connection, totals: Totals, period: range) -> Steps[int]:
     """The end of the last of these quarter-hours whose cars are not all in the totals; 0 if there
     is none."""
-    for quarter, passages in closed_passages(connection, period):
-        if totals.passages(quarter) < passages:
+    stored_ms = group_table.progress(connection).until_ms
+    for quarter, counted in closed_passages(connection, period):
+        passages = counted - totals.passages(quarter)
+        if passages > 0 and quarter * QUARTER_MS >= stored_ms:
+            passages -= finished_stays.passages(connection, quarter)
+        if passages > 0:
             return (quarter + 1) * QUARTER_MS
         yield
     first = group_table.first_quarter(connection)
@@ -97,14 +112,16 @@ def add_to_totals(connection: sqlite3.Connection, before_ms: int) -> Steps[None]
     until_ms = _rounded_up(before_ms + min(LEAD_MS, third_ms) + min(DAY_MS, third_ms))
     seqs = counted_seq(connection), last_copy(connection)
     reached = Progress(max(until_ms, stored.until_ms), *seqs)
-    replay = GroupReplay(0, reached.until_ms, {}, stored)
-    totals = yield from _replay(connection, replay, 0, reached)
+    totals = Totals(range(reached.until_ms, reached.until_ms))
+    replay = GroupReplay(0, reached.until_ms, {}, stored, totals)
+    yield from _replay(connection, replay, 0, _all_pages(connection), upto=reached)
     rows = []
     for group in totals.groups():
         rows += group.rows()
         yield
     if stored == group_table.progress(connection):
         group_table.add(connection, rows, reached)
+        finished_stays.on_totals_added(connection, reached)
 
 
 def _third_ms(connection: sqlite3.Connection, before_ms: int) -> int:
@@ -121,33 +138,56 @@ def _rounded_up(at_ms: int) -> int:
     return at_ms + -at_ms % QUARTER_MS
 
 
+def _all_pages(connection: sqlite3.Connection) -> Iterator[list[SharedLine]]:
+    after, end_ms = (0, FIRST_COPY), _end_ms(connection)
+    while page := select_after(connection, after, end_ms, PAGE_LINES):
+        after = position_of(page[-1])
+        yield page
+
+
+def _pages_of(connection: sqlite3.Connection, seqs: Sequence[int]) -> Iterator[list[SharedLine]]:
+    for some in batched(seqs, PAGE_LINES, strict=False):
+        yield select(connection, OF_SEQS, json.dumps(some))
+
+
 def _replay(
-    connection: sqlite3.Connection, replay: GroupReplay, first_ms: int, upto: Progress | None = None
-) -> Steps[Totals]:
-    """Replay the lines from this time on, but none that was stored after ``upto``."""
+    connection: sqlite3.Connection,
+    replay: GroupReplay,
+    first_ms: int,
+    pages: Iterable[list[SharedLine]],
+    unsorted: Iterable[SharedLine] = (),
+    upto: Progress | None = None,
+) -> Steps[None]:
+    """Replay these lines, whose pages ascend by time, and the corrections from ``first_ms`` on.
+    Lines that were stored after ``upto`` are left out."""
     waiting: list[tuple[tuple[int, ...], SharedLine]] = []
 
     def replay_before(at_ms: int) -> Steps[None]:
-        while waiting and replay_ms(waiting[0][1]) < at_ms:
+        while waiting and waiting[0][0][0] < at_ms:
             _, line = heappop(waiting)
             if upto is None or upto.has_seen(line):
                 replay.add_line(line)
-            yield
+            if len(waiting) % PAGE_LINES == 0:
+                yield
+
+    def add(line: SharedLine) -> None:
+        if line.type != "corrected":
+            heappush(waiting, (order(line), line))
 
     for line in _corrections(connection):  # They are replayed at the time of their entries.
         if replay_ms(line) >= first_ms:
             heappush(waiting, (order(line), line))
         yield
-    after, end_ms = (first_ms, FIRST_COPY), _end_ms(connection)
-    while page := select_after(connection, after, end_ms, PAGE_LINES):
-        after = position_of(page[-1])
-        for line in page:
-            if line.type != "corrected":
-                heappush(waiting, (order(line), line))
+    for line in unsorted:
+        add(line)
         yield
-        yield from replay_before(page[-1].at_ms)
-    yield from replay_before(end_ms)
-    return (yield from replay.result())
+    for page in pages:
+        for line in page:
+            add(line)
+        yield
+        yield from replay_before(page[-1].at_ms if page else 0)
+    yield from replay_before(TIME_MS_MAX)
+    yield from replay.finish()
 
 
 def _corrections(connection: sqlite3.Connection) -> Iterator[SharedLine]:

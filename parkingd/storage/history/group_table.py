@@ -18,6 +18,7 @@ from parkingd.protocol.history.past.group_totals import Progress, QuarterTotals
 from parkingd.protocol.values.past import PAGE_TOTALS_MAX, TotalsKey, TotalsRow
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import insert_rows
+from parkingd.storage.history.counts_table import READ_MS_MAX
 from parkingd.storage.history.journal_table import greatest_seq
 from parkingd.storage.history.shared_lines import last_copy
 
@@ -45,6 +46,10 @@ _ADD: Final = "ON CONFLICT (quarter, name) DO UPDATE SET " + ", ".join(
 _PAGE: Final = f"""
 SELECT json_group_array(json_array(quarter, name, {", ".join(_NUMBERS)})) FROM
 (SELECT * FROM {{table}} WHERE (quarter, name) > (?, ?) ORDER BY quarter, name LIMIT ?)
+"""
+_MORE: Final = """
+SELECT json_group_array(json_array(name, more)) FROM
+(SELECT name, sum(more) AS more FROM group_total WHERE quarter >= ? AND quarter < ? GROUP BY name)
 """
 
 
@@ -92,6 +97,20 @@ def pages(
     while rows:
         yield rows
         rows = page(connection, rows[-1][:2], table)
+
+
+def pages_for_report(connection: sqlite3.Connection, period: range) -> Iterator[list[TotalsRow]]:
+    """The totals of these quarter-hours. Of the later ones, a report needs only the sum of `more`,
+    which comes in rows for the quarter after the period."""
+    for rows in pages(connection, period.start):
+        yield [row for row in rows if row[0] in period]
+        if rows[-1][0] >= period.stop:
+            break
+    following, end = "SELECT min(quarter) FROM group_total WHERE quarter >= ?", period.stop
+    while (first := connection.execute(following, (end,)).fetchone()[0]) is not None:
+        end = first + READ_MS_MAX // QUARTER_MS
+        (sums,) = connection.execute(_MORE, (first, end)).fetchone()
+        yield [(period.stop, name, 0, 0, 0, more, 0, 0) for name, more in json.loads(sums)]
 
 
 def expire(connection: sqlite3.Connection, first: int) -> None:

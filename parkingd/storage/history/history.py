@@ -25,6 +25,7 @@ from parkingd.protocol.values.lines import MovedLines, Occurrence
 from parkingd.protocol.values.past import Part, PastAnswer, PastQuery, WantedQuarter
 from parkingd.storage.disk.columns import signed, unsigned
 from parkingd.storage.history import (
+    finished_stays,
     group_copy,
     group_lines,
     group_table,
@@ -66,6 +67,7 @@ HISTORY_SCHEMA: Final = (
     RETENTION_SCHEMA,
     *group_table.GROUP_SCHEMA,
     *line_index.LINE_INDEX_SCHEMA,
+    *finished_stays.FINISHED_SCHEMA,
 )
 """The SQL statements that prepare a journal for being shared. They are idempotent."""
 
@@ -245,6 +247,7 @@ class History:
     def _index(self) -> Steps[None]:
         self._is_index_due = False
         yield from line_index.add_blocks(self.connection)
+        yield from finished_stays.update(self.connection)
 
     def _after_erasures[T](self, steps: Steps[T]) -> Steps[T]:
         """The same work, with each step delayed until no erasure is unfinished."""

@@ -20,7 +20,7 @@ from parkingd.protocol.values.past import (
     TakeTotals,
 )
 from parkingd.storage.damage.rebuild import rebuild_at_start
-from parkingd.storage.history import group_table
+from parkingd.storage.history import finished_stays, group_table
 from parkingd.storage.history.counts_table import KEPT_LONGER_MS
 from parkingd.storage.history.history import History
 from parkingd.storage.state.database import Database
@@ -30,6 +30,13 @@ HOUR_MS = 3_600_000
 START = 1_790_000_000_000 // DAY_MS * DAY_MS
 
 type Passage = tuple[int, str, str, Detail]
+
+
+@pytest.fixture(autouse=True, params=["replayed", "finished"])
+def stays_are(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    if request.param == "finished":
+        monkeypatch.setattr(finished_stays, "PAGE_LINES", 1)
+        monkeypatch.setattr(finished_stays, "LINES_LEFT", 0)
 
 
 def stay(plate: str, group: str, came_ms: int, left_ms: int | None) -> list[Passage]:

@@ -3,6 +3,8 @@
 Totals store changes rather than levels, so a stay touches two rows however long it lasts, and the
 totals of different stays can be added. Every stay in them has an end, if only that of a period. So
 the cars inside at the start of a quarter are the negated sum of `more` from that quarter on.
+
+For the part of its period after the stored totals, a report adds up exact times (`stay_times`).
 """
 
 from array import array
@@ -13,6 +15,7 @@ from typing import Final, NamedTuple
 
 from parkingd.core.events.terms import group_key
 from parkingd.protocol.api.event_types import QUARTER_MS
+from parkingd.protocol.history.past.stay_times import StayTimes
 from parkingd.protocol.history.past.verdicts import SharedLine
 from parkingd.protocol.values.past import GroupUsage, TotalsRow
 
@@ -54,8 +57,12 @@ class QuarterTotals:
 class GroupTotals:
     """Collects the totals of one group."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, exact: range) -> None:
         self.name = name
+        self._exact = exact
+        self._times = StayTimes()
+        self._instants = 0
+        """The stays in `_times` that last one millisecond, and count only for the peak."""
         self.inside = 0
         self.inside_ms = 0
         self.quarters: dict[int, QuarterTotals] = defaultdict(QuarterTotals)
@@ -66,6 +73,11 @@ class GroupTotals:
     def add_stay(self, from_ms: int, until_ms: int, *, is_in_peak: bool = False) -> None:
         """Add the hours of a stay. ``is_in_peak``: its arrival has already been added to the
         peak."""
+        if until_ms > self._exact.start:
+            self._times.add_stay(max(from_ms, self._exact.start), until_ms)
+            until_ms = self._exact.start
+        if from_ms >= until_ms:
+            return
         for at_ms, more in ((from_ms, 1), (until_ms, -1)):
             is_known = is_in_peak and more > 0  # It is in the `rise` of the quarter that it opens.
             quarter = (at_ms if is_known else at_ms - 1) // QUARTER_MS
@@ -92,7 +104,16 @@ class GroupTotals:
 
     def add_arrival(self, at_ms: int) -> None:
         """Add a car that counts for the peak only as it enters."""
-        self._edges[at_ms // QUARTER_MS].extend((2 * at_ms + 1, 2 * at_ms + 2))
+        if at_ms in self._exact:
+            self._times.add_stay(at_ms, at_ms + 1)
+            self._instants += 1
+        else:
+            self._edges[at_ms // QUARTER_MS].extend((2 * at_ms + 1, 2 * at_ms + 2))
+
+    def add_times(self, times: StayTimes, entries: int) -> None:
+        """Add these stays to the exact part of the period, in which ``entries`` of them begin."""
+        self._times.extend(times)
+        self.add_entries(self._exact.start, entries, 0)
 
     def add_row(self, row: TotalsRow) -> None:
         """Add stored totals."""
@@ -142,6 +163,9 @@ class GroupTotals:
         if end > period.start:
             parked_ms += cars * (end - period.start) * QUARTER_MS
             peak = max(peak, cars)
+        if self._exact:
+            exact_ms, exact_peak = yield from self._times.usage(self._exact.start, self._exact.stop)
+            parked_ms, peak = parked_ms + exact_ms - self._instants, max(peak, exact_peak)
         doubts = self.inside, self.inside_ms, max(0, no_exit)
         return GroupUsage(self.name, entries, parked_ms, peak, *doubts)
 
@@ -149,15 +173,25 @@ class GroupTotals:
 class Totals:
     """The totals of all groups. The cars without a group have the empty name."""
 
-    def __init__(self) -> None:
+    def __init__(self, exact: range) -> None:
+        """``exact``: the wall times at the end of the period whose stays keep their exact times."""
+        self.exact = exact
         self._groups: dict[str, GroupTotals] = {}
+        self._spellings: dict[str, GroupTotals] = {}
 
     def of(self, name: str) -> GroupTotals:
         """The totals of this group, in any spelling."""
-        key = group_key(name)
-        group = self._groups.get(key) or self._groups.setdefault(key, GroupTotals(name))
-        group.name = min(group.name, name)  # The spelling must not depend on the order.
-        return group
+        if name not in self._spellings:
+            group = self._groups.setdefault(group_key(name), GroupTotals(name, self.exact))
+            group.name = min(group.name, name)  # The spelling must not depend on the order.
+            self._spellings[name] = group
+        return self._spellings[name]
+
+    def add_times(self, name: str, times: StayTimes) -> None:
+        """Add these stays of a group, as far as they lie in the exact part of the period."""
+        entries, stays = times.count(self.exact.start, self.exact.stop)
+        if self.exact and stays:
+            self.of(name).add_times(times, entries)
 
     def groups(self) -> list[GroupTotals]:
         """The groups by name, and then the cars without a group."""

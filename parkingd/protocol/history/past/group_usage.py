@@ -7,7 +7,8 @@ It must continue to the present, because only a later line shows whether a stay 
 A stay without an exit adds hours while its car counts as inside. Otherwise it can take the exit of
 a similar plate, by the rule of the count (`core.count.pairing`).
 
-The replay leaves out what the stored totals (`group_totals`) already include.
+The replay leaves out what the stored totals (`group_totals`) already include. Its caller may leave
+out the lines of ordinary stays, and add their times instead.
 """
 
 from bisect import bisect_left, bisect_right, insort
@@ -21,8 +22,8 @@ from parkingd.core.count.pairing import Pairing
 from parkingd.core.count.visits import ExitWithoutStay, Kind, Visit
 from parkingd.protocol.api.event_types import ENTRIES, EXITS, QUARTER_MS
 from parkingd.protocol.history.past.group_totals import Progress, Totals
-from parkingd.protocol.history.past.verdicts import SharedLine, replay_ms, stored_verdict
-from parkingd.protocol.values.lines import GROUP, WAS
+from parkingd.protocol.history.past.verdicts import VERDICT, SharedLine, replay_ms, stored_verdict
+from parkingd.protocol.values.lines import AHEAD, GROUP, MISSED_EXIT, WAS
 from parkingd.protocol.values.past import CarInside
 
 LEAD_MS: Final = 3 * 24 * 3_600_000
@@ -46,6 +47,22 @@ def _is_comparable(plate: str | None) -> TypeGuard[str]:
     return plate is not None and plate.isprintable()
 
 
+def _event_ms(line: SharedLine) -> int:
+    """The time of this line's event, which is later than the line if it was ahead of the clock."""
+    return line.at_ms + line.duration_ms(AHEAD)
+
+
+def is_ordinary_stay(entry: SharedLine, exit_: SharedLine) -> bool:
+    """Whether these consecutive lines of one plate add just one stay, and affect no other."""
+    return (
+        ENTRIES.get(entry.type) == 1
+        and exit_.type == "exited"
+        and entry.detail.keys().isdisjoint((VERDICT, MISSED_EXIT))
+        and exit_.detail.keys().isdisjoint((VERDICT, AHEAD))
+        and entry.detail.get(GROUP) == exit_.detail.get(GROUP)
+    )
+
+
 @dataclass(slots=True, eq=False)
 class _Stay:
     plate: str | None
@@ -54,6 +71,7 @@ class _Stay:
     has_entry: bool = False
     """Whether the replay has seen its entry."""
     ended_ms: int | None = None
+    exit_event_ms: int = 0
     replaced_ms: int = 0
     """When a removal or the car's next entry showed that the car had left; 0 if neither has."""
     is_inside: bool = False
@@ -71,8 +89,14 @@ class GroupReplay:
     """Takes the lines from `LEAD_MS` before the period on, in `verdicts.order`."""
 
     def __init__(
-        self, since_ms: int, until_ms: int, inside: dict[str, CarInside], stored: Progress
+        self,
+        since_ms: int,
+        until_ms: int,
+        inside: dict[str, CarInside],
+        stored: Progress,
+        totals: Totals,
     ) -> None:
+        """``totals`` gets what the period adds to the stored totals."""
         self._stored = stored
         self._inside = inside
         self._since_ms = since_ms
@@ -88,7 +112,7 @@ class GroupReplay:
         be withdrawn."""
         self._new_unmatched: set[ExitWithoutStay] = set()
         """The exits in `_unmatched` that the stored totals do not include yet."""
-        self._totals = Totals()
+        self._totals = totals
 
     def add_line(self, line: SharedLine) -> None:
         """Replay the next line."""
@@ -111,11 +135,7 @@ class GroupReplay:
             case "exited" | "unmatched_exit":
                 self._add_exit(line, group, is_new=is_new)
             case "exit_withdrawn":
-                if stay := self._last_left.pop(line.gate, None):
-                    stay.ended_ms = None
-                    self._put(stay)
-                else:
-                    self._withdraw_unmatched(line)
+                self._withdraw_exit(line)
             case "removed" if line.request:
                 self._replace_latest(plate, at_ms)
             case _:
@@ -135,6 +155,7 @@ class GroupReplay:
             stay_s = line.integer("stay_s", max(0, verdict.stay_s) if verdict else 0)
             began_ms = line.at_ms - stay_s * 1_000
             stay = self._last_left[line.gate] = self._end(line.plate, began_ms, group, line.at_ms)
+            stay.exit_event_ms = _event_ms(line)
             stay.is_end_new = is_new or (stay.is_entry_new and line.type == "unmatched_exit")
             if line.plate in self._inside and self._inside[line.plate].since_ms <= line.at_ms:
                 self._have_left.add(line.plate)
@@ -143,14 +164,20 @@ class GroupReplay:
             if is_new:
                 self._new_unmatched.add(self._unmatched[-1])
 
-    def _withdraw_unmatched(self, line: SharedLine) -> None:
-        """Drop the exit that this line withdraws. Both have the same time."""
+    def _withdraw_exit(self, line: SharedLine) -> None:
+        """Drop the exit that this line withdraws. Both events have the same time."""
+        stay = self._last_left.get(line.gate)
+        if stay and stay.exit_event_ms == _event_ms(line):
+            del self._last_left[line.gate]
+            stay.ended_ms = None
+            self._put(stay)
+            return
         withdrawn = line.at_ms, line.plate, line.gate or 0
         first = bisect_left(self._unmatched, line.at_ms, key=_left)
         self._unmatched[first:] = [it for it in self._unmatched[first:] if it != withdrawn]
 
-    def result(self) -> Generator[None, None, Totals]:
-        """What the period adds to the stored totals. Yields between short steps."""
+    def finish(self) -> Generator[None]:
+        """Add the stays that no line has ended. Yields between short steps."""
         for plate, car in self._inside.items():
             if plate in self._open or plate not in self._have_left:
                 stay = self._end(plate, car.since_ms, car.group, self._until_ms)
@@ -164,7 +191,6 @@ class GroupReplay:
                 yield
         for group in self._totals.groups():
             yield from group.finish()
-        return self._totals
 
     def _pair_similar(self) -> Generator[None]:
         """End the stays without an exit at the exits of similar plates."""

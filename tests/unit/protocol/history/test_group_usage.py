@@ -138,6 +138,8 @@ def test_every_node_reports_the_real_stays_of_any_period(
     seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("parkingd.storage.history.group_lines.PAGE_LINES", 3)
+    monkeypatch.setattr("parkingd.storage.history.finished_stays.PAGE_LINES", 3)
+    monkeypatch.setattr("parkingd.storage.history.finished_stays.LINES_LEFT", 0)
     site = Site(seed)
     first_ms = site.boxes[0].now.wall_ms
     for _ in range(80):
