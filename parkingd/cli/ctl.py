@@ -41,11 +41,6 @@ from parkingd.errors import LocalError, UsageError
 from parkingd.system.text_files import trimmed
 from parkingd.system.time_zones import unknown_zone, use_zone, used_zone
 
-COLLECTOR_THRESHOLD: Final = 50_000
-"""An import allocates many short-lived objects without cycles. With the default threshold of 700,
-garbage collection takes an eighth of its time.
-"""
-
 LOCAL_TIME_COMMANDS: Final = ("list", "report", "top")
 """These use local time in every output format."""
 TIME_ARGUMENTS: Final = ("since", "from", "until", "older_than", "period")
@@ -168,7 +163,6 @@ def _wants_json(argv: Sequence[str]) -> bool:
 
 def _prepare_process() -> None:
     sys.excepthook = _report_bug
-    gc.set_threshold(COLLECTOR_THRESHOLD)
     gc.freeze()  # Otherwise the collections at exit traverse every loaded module.
     replace_closed_streams()
     sys.stdout, sys.stderr = guarded(sys.stdout), guarded(sys.stderr)

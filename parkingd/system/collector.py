@@ -1,4 +1,4 @@
-"""Adapts Python's garbage collector to the daemon, which makes few reference cycles."""
+"""Adapts Python's garbage collector to programs that make few reference cycles."""
 
 import contextlib
 import gc

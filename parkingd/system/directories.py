@@ -1,5 +1,6 @@
-"""Directories that only their owner may read."""
+"""Directories: private to their owner, and durable."""
 
+import os
 from pathlib import Path
 
 
@@ -12,3 +13,12 @@ def make_directory(path: Path) -> None:
         path = path.parent
     for directory in reversed(missing):
         directory.mkdir(mode=0o700, exist_ok=True)
+
+
+def fsync_directory(path: Path) -> None:
+    """Make creations and renames in a directory survive a loss of power. Raises OSError."""
+    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)

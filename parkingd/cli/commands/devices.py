@@ -10,8 +10,6 @@ from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.client.answers import DeviceChangeList, DeviceFile, EndpointList, EndpointRow
 from parkingd.client.errors import Error
 from parkingd.client.records import answer_to, as_document
-from parkingd.core.lot.endpoint_tables import PEM_START, TLS_KEYS
-from parkingd.core.lot.relay_tables import HTTPS_PORT
 from parkingd.core.toml_text import toml_pair
 from parkingd.errors import UsageError
 from parkingd.formats.documents.printable import printable
@@ -19,7 +17,7 @@ from parkingd.formats.lists.source_file import read_text
 from parkingd.formats.toml_reader import read_toml
 from parkingd.protocol.values.limits import DEVICE_FILE_BYTES_MAX
 
-_PEM: Final = re.compile(rf"{PEM_START}[^-]+-----END CERTIFICATE-----")
+_PEM: Final = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
 
 
 def devices(session: Session) -> int:
@@ -148,6 +146,9 @@ def offered_certificates(rows: Iterable[EndpointRow]) -> set[tuple[str, str]]:
 
 def pinned_line(barrier: dict[str, Any], port: str, fingerprint: str) -> str:
     """The TOML line of a barrier that uses this port, and trusts this certificate."""
+    from parkingd.core.lot.endpoint_tables import TLS_KEYS  # noqa: PLC0415 - slow to load
+    from parkingd.core.lot.relay_tables import HTTPS_PORT  # noqa: PLC0415
+
     table = {key: value for key, value in barrier.items() if key not in TLS_KEYS}
     key, scheme = ("url", "https://") if "url" in table else ("host", "")
     suffix = "" if int(port) == HTTPS_PORT else f":{port}"

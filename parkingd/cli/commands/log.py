@@ -20,6 +20,7 @@ from parkingd.cli.commands.watching import follow_lines, note_missed
 from parkingd.cli.grammar.journal_arguments import RECONNECT_S
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_INTERRUPTED, Session
 from parkingd.cli.text.times import local_time, parse_time
+from parkingd.client.control.codes import CODE_STORAGE_FAILED
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.client.operations.event_stream import follow, with_missed
@@ -27,7 +28,6 @@ from parkingd.client.operations.journal_pages import JournalPage, JournalPages, 
 from parkingd.client.operations.past_pages import newest_past, past_pages
 from parkingd.errors import UsageError
 from parkingd.formats.documents.document_values import Document
-from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 type _Pages = Iterable[list[Document]]
@@ -148,7 +148,7 @@ def _copies(ask: Ask, chosen: Selection, limit: int | None) -> list[Document]:
     try:
         return newest_past(ask, chosen, limit, only_copies=True)
     except Error as error:
-        if error.code != ErrorCode.STORAGE_FAILED:
+        if error.code != CODE_STORAGE_FAILED:
             raise
         return []
 

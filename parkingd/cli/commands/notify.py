@@ -7,7 +7,6 @@ from parkingd.cli.commands.generic import given_arguments
 from parkingd.cli.session.ctl_session import EXIT_DONE, EXIT_NO, Session
 from parkingd.client.answers import Change, RecipientList, RecipientRow
 from parkingd.client.records import amended, answer_to, as_document
-from parkingd.core.lot.recipients import URL_LENGTH_MAX
 from parkingd.errors import UsageError
 from parkingd.formats.lists.source_file import read_text
 
@@ -33,6 +32,8 @@ def notify(session: Session) -> int:
 
 
 def _read_url() -> str:
+    from parkingd.core.lot.recipients import URL_LENGTH_MAX  # noqa: PLC0415 - slow to load
+
     try:
         is_typed = sys.stdin is not None and sys.stdin.isatty()
         url = (

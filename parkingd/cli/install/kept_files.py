@@ -8,8 +8,8 @@ import os
 from collections.abc import Iterable, Iterator
 
 from parkingd.cli.install.machine import PathState, Step
-from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.files import next_aside
+from parkingd.system.directories import fsync_directory
 
 
 class KeptFiles:

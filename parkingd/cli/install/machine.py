@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.errors import ConfigError
-from parkingd.storage.disk.data_dir import fsync_directory
+from parkingd.system.directories import fsync_directory
 from parkingd.system.rundir import INSTALLED_PROGRAM
 from parkingd.system.service import SERVICE_CONFIG
 

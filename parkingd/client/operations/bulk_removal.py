@@ -8,13 +8,13 @@ meanwhile is not removed. Request ids are derived from one id, so a retry is saf
 from hashlib import blake2b
 
 from parkingd.client.answers import Change
+from parkingd.client.control.codes import CODE_NOT_INSIDE
 from parkingd.client.errors import Error
 from parkingd.client.operations.asking import Ask
 from parkingd.client.operations.stay_rows import StayRow, scan_stays
 from parkingd.client.records import answer_of
 from parkingd.core.time.ids import REQUEST_ID_BYTES
 from parkingd.formats.documents.document_values import envelope, rfc3339
-from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.system.clock import wall_ms
 
 
@@ -38,7 +38,7 @@ def remove_all(ask: Ask, before_ms: int | None, reason: str, request: bytes) -> 
             ask("remove", args | ({"reason": reason} if reason else {}))
             closed.append([replica, seq])
         except Error as error:
-            if error.code != ErrorCode.NOT_INSIDE:  # The car has left meanwhile.
+            if error.code != CODE_NOT_INSIDE:  # The car has left meanwhile.
                 hint = f"{len(closed)} cars were removed; run the command again to remove the rest"
                 raise error.reworded(hint=hint) from None
     what = "1 car was removed" if len(closed) == 1 else f"{len(closed)} cars were removed"

@@ -16,14 +16,13 @@ from collections.abc import Iterator
 from operator import itemgetter
 from typing import Final
 
-from parkingd.client.control.codes import CODE_TIMED_OUT
+from parkingd.client.control.codes import CODE_TIMED_OUT, CODE_USAGE
 from parkingd.client.control.retries import TRANSIENT
 from parkingd.client.errors import Error
 from parkingd.client.operations.journal_pages import PAGE_EVENTS, JournalPage, JournalPages, Reader
 from parkingd.formats.documents.document_values import API, Document
 from parkingd.formats.documents.time_corrections import wall_ms_of
 from parkingd.protocol.api.event_types import ENTRIES, EXITS
-from parkingd.protocol.api.outcome import ErrorCode
 from parkingd.protocol.values.cursors import Cursor
 
 MISSED: Final = "missed"
@@ -56,7 +55,7 @@ def follow(journal: JournalPages, start: Cursor, reconnect_s: float) -> Iterator
             continue
         if not position.journal and page.last < position.seq:
             reason = f"this journal ends with event {page.last}, and never had event {position.seq}"
-            raise Error(ErrorCode.USAGE, reason, "resume on the node that gave that number")
+            raise Error(CODE_USAGE, reason, "resume on the node that gave that number")
         outage.end(page, position)
         events = [it for it in with_missed(page) if not recent.is_repeat(it)]
         position, wait_s = page.end, WAIT_S

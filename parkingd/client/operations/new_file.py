@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO, NamedTuple
 
-from parkingd.storage.disk.data_dir import fsync_directory
+from parkingd.system.directories import fsync_directory
 
 
 class UnfinishedFile(NamedTuple):

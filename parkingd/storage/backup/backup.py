@@ -15,11 +15,11 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from parkingd.errors import StorageError
-from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.failures import is_damage
 from parkingd.storage.disk.files import evict_from_cache, remove_database
 from parkingd.storage.state.database import Database
 from parkingd.storage.state.integrity import check_copy
+from parkingd.system.directories import fsync_directory
 from parkingd.system.pace import Pace
 
 type OnBackup = Callable[[StorageError | None], None]

@@ -30,9 +30,10 @@ from parkingd.core.remarks import Coded
 from parkingd.core.time.ids import Now
 from parkingd.errors import StorageError
 from parkingd.protocol.api.node_warnings import NodeWarning, WarningKind
-from parkingd.storage.disk.data_dir import DATABASE_FILE, fsync_directory
+from parkingd.storage.disk.data_dir import DATABASE_FILE
 from parkingd.storage.disk.files import NO_ROOM, SPARE_BYTES, evict_from_cache, remove_database
 from parkingd.storage.disk.paced_writer import PacedWriter
+from parkingd.system.directories import fsync_directory
 from parkingd.system.pace import STEP_BYTES
 
 KEPT: Final = 7

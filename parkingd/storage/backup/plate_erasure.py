@@ -34,7 +34,6 @@ from parkingd.protocol.wire.codec import (
     unpack_rows_untrusted,
 )
 from parkingd.storage.backup.daily_backups import require_space
-from parkingd.storage.disk.data_dir import fsync_directory
 from parkingd.storage.disk.files import SPARE_BYTES, evict_from_cache, remove_database
 from parkingd.storage.disk.paced_writer import PacedWriter
 from parkingd.storage.history import journal_table
@@ -46,6 +45,7 @@ from parkingd.storage.state.database_format import refuse_newer_format
 from parkingd.storage.state.integrity import check_copy
 from parkingd.storage.state.scrub import scrub_in_steps
 from parkingd.storage.state.wal_file import hides_commits, wal_of
+from parkingd.system.directories import fsync_directory
 from parkingd.system.pace import STEP_BYTES, Pace
 
 STEP_ROWS: Final = 500

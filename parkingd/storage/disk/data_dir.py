@@ -43,7 +43,7 @@ from zlib import crc32
 
 from parkingd.core.time.ids import REPLICA_MAX, ReplicaId, make_replica_id, replica_hex
 from parkingd.errors import ConfigError, StorageError
-from parkingd.system.directories import make_directory
+from parkingd.system.directories import fsync_directory, make_directory
 from parkingd.system.permissions import require_writable_directory, require_writable_file
 
 IDENTITY_FORMAT: Final = 1
@@ -78,15 +78,6 @@ def new_replica_id(wall_ms: int) -> ReplicaId:
 def new_journal_name() -> str:
     """16 random hex digits."""
     return secrets.token_hex(8)
-
-
-def fsync_directory(path: Path) -> None:
-    """Make creations and renames in a directory survive a loss of power. Raises OSError."""
-    descriptor = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        os.fsync(descriptor)
-    finally:
-        os.close(descriptor)
 
 
 def replace_file(path: Path, content: bytes) -> None:

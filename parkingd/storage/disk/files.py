@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from parkingd.storage.disk.data_dir import fsync_directory
+from parkingd.system.directories import fsync_directory
 
 SIDE_FILES: Final = ("-wal", "-shm", "-journal")
 """The suffixes of the files that SQLite keeps beside a database."""
