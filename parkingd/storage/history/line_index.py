@@ -21,6 +21,7 @@ from typing import Final, NamedTuple
 from parkingd.core.events.erased import hash_in_key, plate_hash
 from parkingd.core.plates.normalization import REGION_MARK, UNREADABLE, without_region
 from parkingd.protocol.api.event_types import AT_GATE, SNAPSHOT_JOINED
+from parkingd.protocol.history.past.plate_search import narrowed
 from parkingd.protocol.values.lines import SECOND_PLATES, LineFilter
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value, insert_rows
@@ -70,7 +71,7 @@ LINE_INDEX_SCHEMA: Final = (
 
 _SECOND_PLATES: Final = ", ".join(f"json_extract(detail, '$.{key}')" for key in SECOND_PLATES)
 _KEYED: Final = f"""
-SELECT json_group_array(json_array(seq, type, plate,
+SELECT json_group_array(json_array(seq, at_ms, type, plate,
     CASE WHEN {HAS_SECOND_PLATE} THEN json_array({_SECOND_PLATES}) ELSE json_array() END))
 FROM journal WHERE seq BETWEEN ? AND ?"""
 _CAR_PLATES: Final = f"""CAST(group_concat(
@@ -126,7 +127,7 @@ class CarPlates(NamedTuple):
     newest_ms: int
     seqs: Sequence[int]
     plates: bytes
-    """One line of UTF-8 for each seq: the plate without its region. The line is empty unless a
+    """One line for each seq: the `narrowed` plate without its region. The line is empty unless a
     readable plate was at a gate."""
 
 
@@ -225,7 +226,7 @@ def _plates_in_lines(connection: sqlite3.Connection, first: int) -> CarPlates:
         f" (SELECT * FROM journal WHERE seq >= ? AND seq < ? ORDER BY seq LIMIT {BLOCK_LINES})",
         (first, end),
     ).fetchone()
-    return CarPlates(newest_ms, json.loads(seqs), plates)
+    return CarPlates(newest_ms, json.loads(seqs), narrowed(plates))
 
 
 def add_blocks(connection: sqlite3.Connection, after: int = FIRST_COPY) -> Iterator[None]:
@@ -258,17 +259,15 @@ def _next_block(connection: sqlite3.Connection, after: int) -> int | None:
 def _add_block(connection: sqlite3.Connection, first: int, last: int) -> None:
     buckets: dict[str, list[str]] = defaultdict(list)
     lines = json.loads(connection.execute(_KEYED, (first, last)).fetchone()[0])
-    for seq, type_, plate, second_plates in lines:
+    for seq, _, type_, plate, second_plates in lines:
         texts = {str(it) for it in (plate, *second_plates) if it is not None}
         texts.update([without_region(it) for it in texts])
         for key in map(_key, texts if type_ in AT_GATE else (*texts, type_)):
             buckets[key[:2]].append(f"{key[2:]}:{seq - first}")
-    snapshots = json.dumps([seq for seq, type_, _, _ in lines if type_ == SNAPSHOT_JOINED])
-    connection.execute(
-        f"INSERT INTO line_block SELECT ?2, ?1, min(at_ms), max(at_ms), ?3, {_CAR_PLATES}"
-        " FROM (SELECT * FROM journal WHERE seq BETWEEN ?1 AND ?2 ORDER BY seq)",
-        (first, last, snapshots),
-    )
+    snapshots = json.dumps([seq for seq, _, type_, *_ in lines if type_ == SNAPSHOT_JOINED])
+    newest_ms, _, plates = _plates_in_lines(connection, first)
+    oldest_ms = min(at_ms for _, at_ms, *_ in lines)
+    insert_rows(connection, "line_block", [(last, first, oldest_ms, newest_ms, snapshots, plates)])
     rows = [(last, bucket, " ".join(sorted(it))) for bucket, it in sorted(buckets.items())]
     if rows:
         insert_rows(connection, "line_key", rows)

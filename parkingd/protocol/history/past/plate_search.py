@@ -11,7 +11,7 @@ from typing import Final
 
 from parkingd.core.events.records import Listed
 from parkingd.core.plates.normalization import REGION_MARK, without_region
-from parkingd.core.plates.similarity import folded_bytes, folded_text, plate_distance
+from parkingd.core.plates.similarity import folded_bytes, plate_distance
 
 EXACT: Final = "exact"
 PART: Final = "part"
@@ -31,51 +31,55 @@ SIMILAR_LENGTH_MIN: Final = 4
 """The shortest text for which similar plates are searched. A shorter text is one edit away from too
 many plates."""
 
-_ANY_CHARACTER: Final = (".", r"[\xc0-\xdf].", r"[\xe0-\xef]..", r"[\xf0-\xff]...")
-"""The patterns for one character of UTF-8, by its length."""
+
+_BEFORE_LAST_BYTE: Final = re.compile(rb"[\xc0-\xff][\x80-\xbf]*(?=[\x80-\xbf])")
+
+
+def narrowed(text: bytes) -> bytes:
+    """This UTF-8 with one byte for each character: the last of its encoding."""
+    return text if text.isascii() else _BEFORE_LAST_BYTE.sub(b"", text)
 
 
 class PlateSearch:
-    """Finds ``text``, a key without a region, among plate keys that are given one to a line.
+    """Finds ``text``, a key without a region, among many plate keys.
 
-    Regular expressions on UTF-8 select the candidates, so that no Python runs for the other keys.
-    Each begins with a literal, which `re` finds quickly, and `bytes.find` twice as quickly.
+    Regular expressions select the candidates, so that no Python runs for the other keys. Each
+    begins with a literal, which `re` finds quickly, and `bytes.find` twice as quickly.
     """
 
     def __init__(self, text: str) -> None:
         self._text = text
-        form = folded_text(text)
+        part = narrowed(text.encode())
+        form = folded_bytes(part)
         head, tail = form[: len(form) // 2], form[len(form) // 2 :]
         # An edit leaves one half unchanged.
-        heads = "|".join(f"(?<=\n{it}{tail})" for it in _edits(head))
-        tails = "|".join(_edits(tail))
-        similar = [(head, f"(?<=\n{head})(?:{tails})(?=\n)"), (tail, f"(?=\n)(?:{heads})")]
-        patterns = {
-            EXACT: [(text, f"(?<=\n{text})(?=\n)")],
-            PART: [(text, "")],
-            SIMILAR: similar if len(text) >= SIMILAR_LENGTH_MIN else [],
-        }
+        heads = b"|".join(b"(?<=\n%b%b)" % (it, tail) for it in _edits(head))
+        similar = [
+            (head, b"(?<=\n%b)(?:%b)(?=\n)" % (head, b"|".join(_edits(tail)))),
+            (tail, b"(?=\n)(?:%b)" % heads),
+        ]
         self._patterns = {
-            match: [(start.encode(), re.compile((start + rest).encode())) for start, rest in each]
-            for match, each in patterns.items()
+            EXACT: [(part, b"(?<=\n%b)(?=\n)" % part)],
+            PART: [(part, b"")],
+            SIMILAR: similar if len(text) >= SIMILAR_LENGTH_MIN else [],
         }
 
     def find(self, keys: Iterable[str], count: int) -> dict[str, str]:
         """Those of these keys that match, each with the kind of its match. At most ``count``
         candidates are examined for each kind."""
         lines = list(keys)
-        plates = _REGIONS.sub("", "\n".join([*lines, ""])).encode()
+        plates = narrowed(_REGIONS.sub("", "\n".join([*lines, ""])).encode())
         places = (it for match in MATCHES for it in self.places(plates, match)[:count])
         return {lines[it]: match for it in places if (match := self.match(lines[it]))}
 
     def places(self, plates: bytes, match: str) -> list[int]:
         """The numbers of the lines that may match in this way, from 0. Each line of ``plates`` is a
-        key without a region."""
+        `narrowed` key without a region."""
         scanned = b"\n" + (folded_bytes(plates) if match == SIMILAR else plates)
         hits: list[int] = []
-        for literal, pattern in self._patterns[match]:
+        for literal, rest in self._patterns[match]:
             if (first := scanned.find(literal)) >= 0:
-                hits += (it.start() for it in pattern.finditer(scanned, first))
+                hits += (it.start() for it in re.compile(literal + rest).finditer(scanned, first))
         spans = pairwise([1, *sorted(hits)])
         return list(accumulate(scanned.count(b"\n", *span) for span in spans))
 
@@ -88,12 +92,11 @@ class PlateSearch:
         return SIMILAR if is_long and plate_distance(self._text, plate) is not None else None
 
 
-def _edits(form: str) -> list[str]:
-    """A pattern for each deletion, substitution and insertion. Each has a fixed length."""
-    gaps = [(form[:at], form[at + 1 :]) for at in range(len(form))]
-    deleted = [head + tail for head, tail in gaps]
-    gaps += [(form[:at], form[at:]) for at in range(len(form) + 1)]
-    return deleted + [head + it + tail for head, tail in gaps for it in _ANY_CHARACTER]
+def _edits(form: bytes) -> list[bytes]:
+    """A pattern for each substitution, deletion and insertion."""
+    places = range(len(form))
+    changed = [form[:at] + it + form[at + 1 :] for at in places for it in (b".", b"")]
+    return [*changed, *(form[:at] + b"." + form[at:] for at in places), form + b"."]
 
 
 class TextSearch:
