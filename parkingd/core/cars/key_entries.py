@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from parkingd.core.cars import timeline
-from parkingd.core.cars.tickets import FILE, NEVER_MS, Ticket, precedence, retained
+from parkingd.core.cars.tickets import BY_WORD, NEVER_MS, Ticket, precedence, retained
 from parkingd.core.events.kinds import ACCESS_DENIED, ACCESS_NONE, Event, Listing
 from parkingd.core.events.records import Listed
 from parkingd.core.time.hybrid import physical_ms
@@ -28,11 +28,12 @@ def listed_by(event: Event) -> Listed | None:
 def ticket_of(entry: Listed) -> Ticket:
     """The content of this entry. It does not show whether the entry is part of a timeline."""
     ticket = Ticket(is_denied(entry), entry.until, entry.group, entry.reason, *entry.terms)
-    source = ticket.block_source
-    if source and not ticket.is_denied:
+    if owner := ticket.timeline_owner:
+        # Version 0.8.0 keeps that field when it makes the entry a ticket or a person's block.
+        source = owner if ticket.block_source == BY_WORD else ticket.block_source
+        ticket = ticket._replace(block_source=source, timeline_owner="")
+    if ticket.block_source and not ticket.is_denied:
         return ticket._replace(block_source="")
-    if source.startswith(timeline.FILE_IN_TIMELINE):
-        return ticket._replace(block_source=FILE + source.removeprefix(timeline.FILE_IN_TIMELINE))
     return ticket
 
 

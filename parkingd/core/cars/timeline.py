@@ -9,13 +9,9 @@ An entry is independent if its stored `Terms.block_source` is an owner, also if 
 
 from collections.abc import Sequence
 from itertools import pairwise
-from typing import Final
 
 from parkingd.core.cars.tickets import FILE, PERSON, Ticket
 from parkingd.core.events.terms import group_key
-
-FILE_IN_TIMELINE: Final = "word:"
-"""Takes the place of `FILE` in the source of a block that is part of a timeline."""
 
 
 def is_independent(stored_source: str) -> bool:

@@ -75,6 +75,9 @@ class Terms(NamedTuple):
     block_source: str = ""
     """The owner of a block: see `Ticket.owner`. In storage, an owner also marks a ticket or a block
     as independent: see `core.cars.timeline`."""
+    timeline_owner: str = ""
+    """In storage, the file that owns a block of a timeline. Its source is then ``word``, because
+    version 0.8.0 neither lifts nor imports a block with a source that it does not know."""
     unknown: tuple[object, ...] = ()
     """The fields that a later version has appended. They are stored, and have no effect."""
 
@@ -89,8 +92,11 @@ class Terms(NamedTuple):
     @property
     def appended(self) -> tuple[object, ...]:
         """The encoded fields after the holder. A node keeps those that it does not know."""
-        if self.block_source or self.unknown:
-            return (tuple(self.booking or ()), self.block_source, *self.unknown)
+        if self.timeline_owner or self.unknown:
+            later = self.block_source, self.timeline_owner, *self.unknown
+            return (tuple(self.booking or ()), *later)
+        if self.block_source:
+            return (tuple(self.booking or ()), self.block_source)
         return (tuple(self.booking),) if self.booking else ()
 
     @property

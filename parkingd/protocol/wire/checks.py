@@ -188,12 +188,13 @@ def terms(value: object) -> Terms:
     booking_index = Terms._fields.index("booking")
     from_ms, *texts = (*values, *NO_TERMS[len(values) :])[:booking_index]
     appended = later_fields(values[booking_index:])
-    absent: tuple[object, ...] = ((), "")
-    booking, source, *unknown = appended + absent[len(appended) :]
+    absent: tuple[object, ...] = ((), "", "")
+    booking, source, owner, *unknown = appended + absent[len(appended) :]
     start = optional_integer(from_ms, 0, WALL_MS_MAX, "from")
     checked = [intern(text(each, "terms", ZONE_LENGTH_MAX)) for each in texts]
     source = intern(text(source, "block source", GROUP_LENGTH_MAX))
-    return Terms._make((start, *checked, _booking(booking), source, tuple(unknown)))
+    owner = intern(text(owner, "timeline owner", GROUP_LENGTH_MAX))
+    return Terms._make((start, *checked, _booking(booking), source, owner, tuple(unknown)))
 
 
 def _booking(value: object) -> BookedPeriod | None:

@@ -34,9 +34,8 @@ from parkingd.core.cars.tickets import (
     precedence,
     uncovered,
 )
-from parkingd.core.cars.timeline import FILE_IN_TIMELINE
 from parkingd.core.events.records import Listed
-from parkingd.core.events.terms import group_key
+from parkingd.core.events.terms import Terms, group_key
 from parkingd.core.lot.devices import CameraPlace
 from parkingd.core.lot.gates import FencingToken
 from parkingd.core.lot.groups import is_same_group
@@ -522,10 +521,12 @@ def unchanged_entries(view: KeyEntries, wanted: Set[Ticket], now_ms: int) -> lis
     return [it for it, ticket in view.applying if ticket in wanted and it in stored]
 
 
-def stored_source(entry: Ticket) -> str:
-    """The `Terms.block_source` of this entry in a timeline."""
-    source = _with_old_source(entry).block_source
-    return FILE_IN_TIMELINE + source.removeprefix(FILE) if source.startswith(FILE) else source
+def stored_terms(entry: Ticket) -> Terms:
+    """The terms of this entry in a timeline."""
+    terms = _with_old_source(entry).terms
+    if terms.block_source.startswith(FILE):
+        return terms._replace(block_source=BY_WORD, timeline_owner=terms.block_source)
+    return terms
 
 
 class ListedTimelines:

@@ -10,6 +10,7 @@ from tests.support.polling import TIMEOUT_S, until
 
 PLATES = ("SEA111", "TMP222", "BAD333", "NEW444", "GST555")
 SEASON = ("--group", "season", "--until", "2090-12-31")
+CTL = "import sys; from parkingd.cli.ctl import main; sys.exit(main())"
 
 
 def admitted(node):
@@ -30,8 +31,7 @@ def run_old(previous, node, *words):
 
 def shown_by_old_ctl(previous, node, plate):
     """The access and the last day of each entry."""
-    main = "import sys; from parkingd.cli.ctl import main; sys.exit(main())"
-    items = json.loads(run_old(previous, node, "-c", main, "--json", "list"))["items"]
+    items = json.loads(run_old(previous, node, "-c", CTL, "--json", "list"))["items"]
     entries = [it for item in items if item["plate"] == plate for it in (item, *item["later"])]
     return [(it["access"], it["until"] and it["until"][:10]) for it in entries]
 
@@ -92,3 +92,27 @@ def test_both_versions_decide_alike_and_entries_overlap_once_both_are_new(
     assert shown_by_old_ctl(previous, gary, "SEA111") == [("allow", "2091-01-01")]
     await_equal_replicas()
     assert admitted(larry) == ["SEA111", "NEW444"]
+
+
+def test_the_previous_release_keeps_and_lifts_the_block_of_a_newer_import(
+    cluster, previous, tmp_path
+):
+    def job(account):
+        file = tmp_path / "accounts.csv"
+        file.write_text(f"Plate,Account,Tenant\nBAD333,{account},Miller\n")
+        words = "--column access=Account --word paid=allow --word overdue=deny --group tenants"
+        return "list", "import", file, "--column", "holder=Tenant", *words.split()
+
+    gary, larry = cluster.start("gary"), cluster.start("larry", command=previous.daemon)
+    gary.wait_for("members=2", "synced")
+    gary.read(*job("overdue"))
+    blocked = [("deny", None)]
+    until(lambda: shown_by_old_ctl(previous, larry, "BAD333") == blocked, "the block arrives")
+    for account, expected in (("overdue", blocked), ("paid", [("allow", None)])):
+        run_old(previous, larry, "-c", CTL, *job(account))
+        assert shown_by_old_ctl(previous, larry, "BAD333") == expected
+
+    run_old(previous, larry, "-c", CTL, "list", "add", "BAD333", "--merge", "--deny")
+    until(lambda: shown_by_old_ctl(previous, gary, "BAD333") == blocked, "the block arrives")
+    assert [it["block_source"] for it in gary.read("list")["items"]] == ["explicit"]
+    until(lambda: gary.ctl("digest").status == 0, "one checksum")

@@ -165,6 +165,7 @@ def test_a_block_keeps_the_file_that_owns_it(a):
     a.box.ask(parse_command("list_rows", {"rows": [row]}), ImportResult)
     assert not any(map(is_independent, stored(a)))
     assert items(a.box)[0]["block_source"] == "file:flats/status"
+    assert [it.terms.block_source for it in stored(a)] == ["word"], "0.8.0 knows that source"
 
 
 def test_a_removal_spares_overlapping_entries_from_before_an_old_member_joined():
