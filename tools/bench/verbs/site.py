@@ -27,6 +27,8 @@ from tools.bench.verbs.record import GATES, Record
 NAME: Final = "ann"
 TIME_ZONE: Final = "Europe/Berlin"
 TIMEOUT_S: Final = 300.0
+BACKGROUND_S: Final = 3_600.0
+"""The longest time for counting and indexing the large journal, which get a quarter of a core."""
 CAMERA: Final = "north"
 DEVICES: Final = f"""
 [gates.{GATES}]
@@ -109,7 +111,7 @@ class Site:
 
     def settle(self, quiet_s: float = QUIET_S) -> float:
         """Wait until the daemon has been idle for this long. Returns its processor time before."""
-        until_s = time.monotonic() + TIMEOUT_S
+        until_s = time.monotonic() + BACKGROUND_S
         while time.monotonic() < until_s:
             before_s = self._processor_s()
             time.sleep(quiet_s)
@@ -141,7 +143,7 @@ class Site:
             )
         if failed := [row for result in results for row in result.failed]:
             raise BenchError(f"the site lacks {len(failed)} rows: {failed[0].reason}")
-        wait_until_counted(node.connect())
+        wait_until_counted(node.connect(), BACKGROUND_S)
         node.stop()
 
     def _start(self) -> Node:
