@@ -86,6 +86,7 @@ class ServiceSettings:
         self.invitation = None if joining is None else read_invitation(str(joining))
         if source.is_service and (identity := stored_identity(DATA)) is not None:
             owner: Flags = {"cluster": identity.cluster, "name": identity.name}
+            _refuse_renaming(source, owner)
             source = replace(source, flags=owner)
             self._refuse_other_node(owner, source.amended(request).values())
         elif self._is_other_cookie() and (DATA / DATABASE_FILE).exists():
@@ -317,6 +318,16 @@ class ServiceSettings:
 
 def _is_file(key: str) -> bool:
     return key in BY_KEY and BY_KEY[key].metavar == "FILE"
+
+
+def _refuse_renaming(service: ConfigSource, owner: Flags) -> None:
+    """Raise ConfigError if the service's settings name another node than its record does."""
+    given, variables = service.values(), environment_layer(service.environ)[0]
+    for key, stored in owner.items():
+        if given.get(key, stored) != stored:
+            file = service.set_in[BY_KEY[key].environment] if key in variables else CONFIG
+            what = f"the {key} is set to {given[key]}, but the record in {DATA} has {stored}"
+            raise ConfigError(what, f"correct it in {file}")
 
 
 def _loaded(source: ConfigSource) -> Config:

@@ -31,6 +31,14 @@ OBSTACLES = {
         drop_in("Environment=PARKINGD_JOURNAL_DAYS=many"),
         f"{DROP_IN} sets PARKINGD_JOURNAL_DAYS",
     ),
+    "another name than that of the record": (
+        f"sed -i 's/^name = .*/name = \"other\"/' {ETC}/parkingd.toml",
+        f"correct it in {ETC}/parkingd.toml",
+    ),
+    "another cluster than that of the record": (
+        f"echo PARKINGD_CLUSTER=other > {ETC}/environment",
+        f"correct it in {ETC}/environment",
+    ),
     "a missing environment file": (drop_in("EnvironmentFile=/srv/gone"), "/srv/gone"),
     "a missing credential": (drop_in("LoadCredential=tokens:/srv/gone"), "/srv/gone"),
     "an empty cookie": (f": > {ETC}/cookie", "cookie"),
