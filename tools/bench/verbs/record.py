@@ -122,7 +122,8 @@ class Record:
 
     def _known_plate(self, number: int) -> KnownPlate:
         plate, holder = self._plate(), f"Holder {self.new_plate().title()}"
-        until = self._now + self._random.randrange(30, 700) * DAY
+        midnight = self._now.replace(hour=0, minute=0, second=0)
+        until = midnight + self._random.randrange(30, 700) * DAY
         if number < SMALL_GROUP_PLATES:
             return KnownPlate(plate, SMALL_GROUP, until, holder=holder)
         group, percent = self._random.choice(GROUPS), number % 100
