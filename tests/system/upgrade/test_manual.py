@@ -150,10 +150,9 @@ def test_two_machines_are_upgraded_and_go_back(site: list[Clone], previous: Rele
 
     install_on_each(sys.executable)
     play(one.machine, ("list add KEPT1 --deny --until 2090-01-01", "track LOST6 1"))
-    stop, restore = blocks_under(PAGE, WAY_BACK)
-    for it in site:
-        it.type(stop)
     for it in site:
         it.check_out(previous.python)
-        it.type(restore)
+    for block in blocks_under(PAGE, WAY_BACK):
+        for it in site:
+            it.type(block)
     assert_both_have(site, PREVIOUS, backed_up)
