@@ -34,8 +34,8 @@ twice the lines."""
 LOOKUPS_MAX: Final = 512
 """The lookups of a key in a block that one step makes: about 2 ms."""
 
-BLOCKS_JOINED: Final = 8
-"""The blocks whose plates are searched as one text."""
+BLOCKS_READ: Final = 32
+"""The blocks whose plates one step reads: about 1 ms."""
 
 KEY_BYTES: Final = 3
 """The part of a hash that is a key. One line in 16 million is found needlessly. Keys with the same
@@ -192,29 +192,27 @@ def candidates(
         after = found.upto
 
 
-def car_plates(connection: sqlite3.Connection) -> Iterator[CarPlates]:
+def car_plates(connection: sqlite3.Connection) -> Iterator[list[CarPlates]]:
     """The plates of all lines, a few blocks at a time. Transactions may commit in between."""
     after = FIRST_COPY
     while (first := next_seq(connection, after)) is not None:
-        found = _plates_in_blocks(connection, first) or _plates_in_lines(connection, first)
+        found = _plates_in_blocks(connection, first) or [_plates_in_lines(connection, first)]
         yield found
-        after = found.seqs[-1]
+        after = found[-1].seqs[-1]
 
 
-def _plates_in_blocks(connection: sqlite3.Connection, first: int) -> CarPlates | None:
+def _plates_in_blocks(connection: sqlite3.Connection, first: int) -> list[CarPlates]:
     """The plates of the block that has this line, and of those that follow it without a gap."""
     sql = "SELECT first, last, newest_ms, plates FROM line_block WHERE last >= ? ORDER BY last"
-    blocks = []
-    for block in connection.execute(f"{sql} LIMIT {BLOCKS_JOINED}", (first,)):
-        start, last, _, _ = block
+    found = []
+    for start, last, newest_ms, plates in connection.execute(
+        f"{sql} LIMIT {BLOCKS_READ}", (first,)
+    ):
         if start > first:
             break
-        blocks.append(block)
+        found.append(CarPlates(newest_ms, range(start, last + 1), plates))
         first = last + 1
-    if not blocks:
-        return None
-    starts, lasts, times_ms, plates = zip(*blocks, strict=True)
-    return CarPlates(max(times_ms), range(starts[0], lasts[-1] + 1), b"".join(plates))
+    return found
 
 
 def _plates_in_lines(connection: sqlite3.Connection, first: int) -> CarPlates:

@@ -14,7 +14,7 @@ from operator import attrgetter, itemgetter
 from typing import Any, Final
 
 from parkingd.protocol.api.event_types import AT_BARRIER, AT_GATE, QUARTER_MS
-from parkingd.protocol.history.past.plate_search import MATCHES, PlateSearch
+from parkingd.protocol.history.past.plate_search import MATCHES, SIMILAR, PlateSearch
 from parkingd.protocol.values.limits import GATES_MAX
 from parkingd.protocol.values.lines import Occurrence
 from parkingd.protocol.values.past import FindPlates, PastSlice
@@ -150,16 +150,19 @@ class LatestLines:
 
 def find_plates(connection: sqlite3.Connection, query: FindPlates) -> Steps[PastSlice]:
     """Find the latest line of each plate that matches a search, the best matches first."""
-    blocks = []
-    for block in car_plates(connection):
-        blocks.append(block)
-        yield
-    blocks.sort(key=attrgetter("newest_ms"), reverse=True)
     search = PlateSearch(query.text)
+    blocks: list[CarPlates] = []
+    with_text: list[CarPlates] = []
+    for some in car_plates(connection):
+        blocks += some
+        with_text += (it for it in some if search.may_be_in(it.plates))
+        yield
     seqs: list[int] = []
     for match in MATCHES:
         if room := query.limit + 1 - len(seqs):
-            seqs += yield from _latest_matches(connection, blocks, search, match, query, room)
+            searched = blocks if match == SIMILAR else with_text
+            searched.sort(key=attrgetter("newest_ms"), reverse=True)
+            seqs += yield from _latest_matches(connection, searched, search, match, query, room)
     return PastSlice(_lines(connection, json.dumps(seqs)), None)
 
 

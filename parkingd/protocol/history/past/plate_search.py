@@ -49,7 +49,7 @@ class PlateSearch:
 
     def __init__(self, text: str) -> None:
         self._text = text
-        part = narrowed(text.encode())
+        self._part = part = narrowed(text.encode())
         form = folded_bytes(part)
         head, tail = form[: len(form) // 2], form[len(form) // 2 :]
         # An edit leaves one half unchanged.
@@ -72,14 +72,22 @@ class PlateSearch:
         places = (it for match in MATCHES for it in self.places(plates, match)[:count])
         return {lines[it]: match for it in places if (match := self.match(lines[it]))}
 
+    def may_be_in(self, plates: bytes) -> bool:
+        """Whether these `narrowed` keys may have an `EXACT` or a `PART` match."""
+        return self._part in plates
+
     def places(self, plates: bytes, match: str) -> list[int]:
         """The numbers of the lines that may match in this way, from 0. Each line of ``plates`` is a
         `narrowed` key without a region."""
+        if not self._patterns[match]:
+            return []
         scanned = b"\n" + (folded_bytes(plates) if match == SIMILAR else plates)
         hits: list[int] = []
         for literal, rest in self._patterns[match]:
             if (first := scanned.find(literal)) >= 0:
                 hits += (it.start() for it in re.compile(literal + rest).finditer(scanned, first))
+        if not hits:
+            return []
         spans = pairwise([1, *sorted(hits)])
         return list(accumulate(scanned.count(b"\n", *span) for span in spans))
 
