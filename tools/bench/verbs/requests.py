@@ -87,7 +87,7 @@ def _last_minute(_: Site) -> Values:
 
 
 def _changed_tickets(site: Site) -> Values:
-    note = site.record.new_plate()
+    note = f"renewed by the clerk {site.record.new_plate().title()}"
     return {"rows": [replace(it, reason=note) for it in site.record.valid[:IMPORT_ROWS_MAX]]}
 
 

@@ -11,7 +11,17 @@ from tools.bench.verbs.interfaces import HTTP, SHELL
 from tools.bench.verbs.record import Record, Size
 from tools.bench.verbs.requests import NOT_TIMED, all_requests
 from tools.bench.verbs.site import Site
-from tools.bench.verbs.timing import Timing, Untimed, ops_paths, time_ops_path, time_request
+from tools.bench.verbs.timing import (
+    GROWTH_MAX,
+    OF_TRACK_MAX,
+    TURN_MS_MAX,
+    Timing,
+    Untimed,
+    growth,
+    ops_paths,
+    time_ops_path,
+    time_request,
+)
 
 ROW: Final = "verbs"
 USUAL: Final = Size(spaces=500, known_plates=2_000, lines=100_000)
@@ -22,11 +32,6 @@ WORST: Final = 5
 
 SMALL_BYTES: Final = 32_000
 """An answer of at most this size is small, unless it doubles with the site."""
-NOISE_MS: Final = 1.0
-"""For its growth, a request counts as at least this long. A heartbeat is not much shorter."""
-GROWTH_MAX: Final = 2
-TURN_MS_MAX: Final = 20
-OF_TRACK_MAX: Final = 1.3
 
 _HEAD: Final = ("request", "through", "daemon", "at large", "turn", "client", "at large", "bytes")
 
@@ -74,7 +79,13 @@ def figures(timings: Sequence[Timing]) -> list[Figure]:
         *_worst(timings, "daemon", "ms", lambda it: it.large.daemon_ms),
         *_worst(timings, "client", "ms", lambda it: it.large.client_ms),
         *_worst(simple, "simple command", "of `track`", _relative_to_track, OF_TRACK_MAX),
-        *_worst(with_small_answer, "growth, small answer", "x", _growth, GROWTH_MAX),
+        *_worst(
+            with_small_answer,
+            "growth, small answer",
+            "x",
+            lambda it: growth(it.usual, it.large),
+            GROWTH_MAX,
+        ),
         *_worst(
             timings, "turn of the loop", "ms", lambda it: it.large.longest_turn_ms, TURN_MS_MAX
         ),
@@ -104,10 +115,6 @@ def _is_simple(timing: Timing) -> bool:
     """Whether the command sends one verb of the control socket, and reads no table."""
     verb = commands.VERBS.get(timing.request.verb)
     return verb is not None and verb.answer != "ImportResult"
-
-
-def _growth(timing: Timing) -> float:
-    return timing.large.daemon_ms / max(timing.usual.daemon_ms, NOISE_MS)
 
 
 def _relative_to_track(timing: Timing) -> float:

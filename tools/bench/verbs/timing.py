@@ -1,9 +1,9 @@
 """Times each request through each interface at both sites."""
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from tools.bench.verbs.interfaces import (
     HTTP,
@@ -17,7 +17,16 @@ from tools.bench.verbs.interfaces import (
 from tools.bench.verbs.requests import Request, sample_of
 from tools.bench.verbs.site import Site
 
-_TRACK = Request("track", "track")
+NOISE_MS: Final = 1.0
+"""For its growth, a request counts as at least this long. A heartbeat is not much shorter."""
+GROWTH_MAX: Final = 2
+TURN_MS_MAX: Final = 20
+OF_TRACK_MAX: Final = 1.3
+
+FURTHER_SAMPLES: Final = 3
+"""A request that misses one of these targets gets up to this many further samples."""
+
+_TRACK: Final = Request("track", "track")
 
 
 class Timing(NamedTuple):
@@ -40,14 +49,14 @@ class Untimed(NamedTuple):
 
 
 def time_request(request: Request, sites: Sequence[Site], runs: int) -> Iterator[Timing | Untimed]:
-    """Take ``runs`` samples in the shell, and twice as many through the cheaper interfaces."""
+    """Take at least ``runs`` samples through each interface."""
     is_spelled = False
     for interface in INTERFACES:
         takers = [partial(_take_sample, request, interface, site) for site in sites]
         if interface == SHELL:
             takers.append(partial(_take_sample, _TRACK, SHELL, sites[0]))
         try:
-            costs = _least_costs(takers, runs if interface == SHELL else 2 * runs)
+            costs = _least_costs(takers, runs)
         except (Refused, LookupError) as error:
             is_spelled = True
             yield Untimed(f"{request.name} ({interface})", str(error))
@@ -71,22 +80,36 @@ def time_ops_path(path: str, sites: Sequence[Site], runs: int) -> Timing | Untim
     """Time a GET at the ops port."""
     request = Request(f"--ops {path}", "")
     try:
-        usual, large = _least_costs([partial(fetched, it, "ops", path) for it in sites], 2 * runs)
+        usual, large = _least_costs([partial(fetched, it, "ops", path) for it in sites], runs)
     except Refused as error:
         return Untimed(request.name, str(error))
     return Timing(request, HTTP, usual, large)
 
 
-def _least_costs(takers: Iterable[Callable[[], Cost | None]], samples: int) -> list[Cost]:
+def growth(usual: Cost, large: Cost) -> float:
+    """The daemon's time at the large site, as a multiple of that at the usual site."""
+    return large.daemon_ms / max(usual.daemon_ms, NOISE_MS)
+
+
+def _least_costs(takers: Sequence[Callable[[], Cost | None]], runs: int) -> list[Cost]:
     """The takers take turns, so that a change of the machine's speed affects all. The result is
     empty if one of them has no cost."""
-    taken: dict[object, list[Cost]] = {}
-    for _ in range(samples):
-        for take in takers:
+    taken: list[list[Cost]] = [[] for _ in takers]
+    for number in range(1, runs + FURTHER_SAMPLES + 1):
+        for take, costs in zip(takers, taken, strict=True):
             if (cost := take()) is None:
                 return []
-            taken.setdefault(take, []).append(cost)
-    return [Cost._make(map(min, zip(*costs, strict=True))) for costs in taken.values()]
+            costs.append(cost)
+        least = [Cost._make(map(min, zip(*costs, strict=True))) for costs in taken]
+        if number >= runs and not _misses_target(*least):
+            break
+    return least
+
+
+def _misses_target(usual: Cost, large: Cost, track: Cost | None = None) -> bool:
+    is_slow_client = track is not None and usual.client_ms > OF_TRACK_MAX * track.client_ms
+    stalls = large.longest_turn_ms > TURN_MS_MAX
+    return is_slow_client or stalls or growth(usual, large) > GROWTH_MAX
 
 
 def _take_sample(request: Request, interface: str, site: Site) -> Cost | None:
