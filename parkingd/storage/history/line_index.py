@@ -19,9 +19,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from parkingd.core.events.erased import hash_in_key, plate_hash
-from parkingd.core.plates.normalization import REGION_MARK, UNREADABLE, without_region
+from parkingd.core.plates.normalization import UNREADABLE, without_region
 from parkingd.protocol.api.event_types import AT_GATE, SNAPSHOT_JOINED
-from parkingd.protocol.history.past.plate_search import narrowed
+from parkingd.protocol.history.past.plate_search import searched_lines
 from parkingd.protocol.values.lines import SECOND_PLATES, LineFilter
 from parkingd.storage.disk.failures import decoding
 from parkingd.storage.disk.statements import Value, insert_rows
@@ -74,10 +74,11 @@ _KEYED: Final = f"""
 SELECT json_group_array(json_array(seq, at_ms, type, plate,
     CASE WHEN {HAS_SECOND_PLATE} THEN json_array({_SECOND_PLATES}) ELSE json_array() END))
 FROM journal WHERE seq BETWEEN ? AND ?"""
-_CAR_PLATES: Final = f"""CAST(group_concat(
-    CASE WHEN type IN {AT_GATE} AND plate NOT GLOB '{UNREADABLE}????????'
-    THEN replace(substr(plate, 1, instr(plate || '{REGION_MARK}', '{REGION_MARK}') - 1), '\n', ' ')
-    ELSE '' END || '\n', '') AS BLOB)"""
+_CAR_PLATES: Final = f"""
+SELECT max(at_ms), json_group_array(seq), CAST(group_concat(car, '\n') AS BLOB) FROM (SELECT at_ms,
+    seq, CASE WHEN type IN {AT_GATE} AND plate NOT GLOB '{UNREADABLE}????????'
+    AND NOT instr(plate, '\n') THEN plate ELSE '-' END AS car
+    FROM journal WHERE seq >= ? AND seq < ? ORDER BY seq LIMIT ?)"""
 
 _IS_OUTSIDE: Final = "(newest_ms < :since OR oldest_ms >= :until)"
 _NARROWED: Final = f"FROM line_block WHERE last > :after AND (:keys != '[]' OR {_IS_OUTSIDE})"
@@ -127,8 +128,8 @@ class CarPlates(NamedTuple):
     newest_ms: int
     seqs: Sequence[int]
     plates: bytes
-    """One line for each seq: the `narrowed` plate without its region. The line is empty unless a
-    readable plate was at a gate."""
+    """The `searched_lines`, one for each seq. A line is a dash unless a readable plate was at a
+    gate."""
 
 
 def _key(text: str) -> str:
@@ -219,12 +220,9 @@ def _plates_in_lines(connection: sqlite3.Connection, first: int) -> CarPlates:
     """The plates from this line on, at most up to the next block."""
     sql = "SELECT first FROM line_block WHERE last >= ? ORDER BY last LIMIT 1"
     (end,) = connection.execute(sql, (first,)).fetchone() or (LAST_SEQ,)
-    newest_ms, seqs, plates = connection.execute(
-        f"SELECT max(at_ms), json_group_array(seq), {_CAR_PLATES} FROM"
-        f" (SELECT * FROM journal WHERE seq >= ? AND seq < ? ORDER BY seq LIMIT {BLOCK_LINES})",
-        (first, end),
-    ).fetchone()
-    return CarPlates(newest_ms, json.loads(seqs), narrowed(plates))
+    values = first, end, BLOCK_LINES
+    newest_ms, seqs, plates = connection.execute(_CAR_PLATES, values).fetchone()
+    return CarPlates(newest_ms, json.loads(seqs), searched_lines(plates))
 
 
 def add_blocks(connection: sqlite3.Connection, after: int = FIRST_COPY) -> Iterator[None]:

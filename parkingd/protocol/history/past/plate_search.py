@@ -22,7 +22,7 @@ PERMIT: Final = "permit"
 HOLDER: Final = "holder"
 NOTE: Final = "note"
 _RANKS: Final = (EXACT, PERMIT, HOLDER, PART, NOTE, SIMILAR)
-_REGIONS: Final = re.compile(f"{REGION_MARK}.*")
+_REGIONS: Final = re.compile(f"{REGION_MARK}.*".encode())
 _NOT_IN_PERMIT: Final = re.compile(r"[^\w\n]|_")
 """Matches the separators, which the name of a permit is compared without."""
 _ACCENTS: Final = re.compile("[\u0300-\u036f]")
@@ -35,9 +35,14 @@ many plates."""
 _BEFORE_LAST_BYTE: Final = re.compile(rb"[\xc0-\xff][\x80-\xbf]*(?=[\x80-\xbf])")
 
 
-def narrowed(text: bytes) -> bytes:
+def searched_lines(keys: bytes) -> bytes:
+    """Convert keys in UTF-8, one to a line, to the form that `PlateSearch` scans."""
+    return (keys if keys.isascii() else _narrowed(_REGIONS.sub(b"", keys))) + b"\n"
+
+
+def _narrowed(text: bytes) -> bytes:
     """This UTF-8 with one byte for each character: the last of its encoding."""
-    return text if text.isascii() else _BEFORE_LAST_BYTE.sub(b"", text)
+    return _BEFORE_LAST_BYTE.sub(b"", text)
 
 
 class PlateSearch:
@@ -49,7 +54,7 @@ class PlateSearch:
 
     def __init__(self, text: str) -> None:
         self._text = text
-        self._part = part = narrowed(text.encode())
+        self._part = part = _narrowed(text.encode())
         form = folded_bytes(part)
         head, tail = form[: len(form) // 2], form[len(form) // 2 :]
         # An edit leaves one half unchanged.
@@ -68,17 +73,16 @@ class PlateSearch:
         """Those of these keys that match, each with the kind of its match. At most ``count``
         candidates are examined for each kind."""
         lines = list(keys)
-        plates = narrowed(_REGIONS.sub("", "\n".join([*lines, ""])).encode())
+        plates = searched_lines("\n".join(lines).encode())
         places = (it for match in MATCHES for it in self.places(plates, match)[:count])
         return {lines[it]: match for it in places if (match := self.match(lines[it]))}
 
     def may_be_in(self, plates: bytes) -> bool:
-        """Whether these `narrowed` keys may have an `EXACT` or a `PART` match."""
+        """Whether these `searched_lines` may have an `EXACT` or a `PART` match."""
         return self._part in plates
 
     def places(self, plates: bytes, match: str) -> list[int]:
-        """The numbers of the lines that may match in this way, from 0. Each line of ``plates`` is a
-        `narrowed` key without a region."""
+        """The numbers of those of these `searched_lines` that may match in this way, from 0."""
         if not self._patterns[match]:
             return []
         scanned = b"\n" + (folded_bytes(plates) if match == SIMILAR else plates)
