@@ -155,7 +155,7 @@ terms = st.just(NO_TERMS) | every_field(
     optional_walls,
     *[st.text(max_size=40)] * 5,
     st.none() | bookings,
-    st.text(max_size=8),
+    *[st.text(max_size=8)] * 2,
     later_fields,
 )
 bodies: dict[type, st.SearchStrategy[ev.Body]] = {
