@@ -11,6 +11,7 @@ from parkingd.core.events.records import Listed
 from parkingd.core.events.terms import BookedPeriod
 from parkingd.protocol.identity.handover import ITEMS_MAX
 from parkingd.protocol.values import limits
+from parkingd.protocol.values.addresses import PORT_MAX
 from parkingd.protocol.wire import (
     codec,
     event_arrays,
@@ -124,7 +125,7 @@ def test_the_search_finds_the_declared_limits() -> None:
         return value_at(largest(LAYOUTS[msg.Hello], hello, path), path)
 
     assert limit("version") == WIDEST * limits.TEXT_LENGTH_MAX
-    assert limit("peers", 0, "port") == msg.PORT_MAX
+    assert limit("peers", 0, "port") == PORT_MAX
     assert len(limit("peers")) == limits.HELLO_PEERS_MAX
     assert len(limit("context")) == limits.REPLICAS_MAX
     assert len(limit("context", 0, 2)) == limits.INTERVALS_MAX
