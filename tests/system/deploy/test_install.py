@@ -500,7 +500,8 @@ def test_a_service_is_backed_up_and_restored_here_and_on_a_blank_machine(site: S
     log = two.type("sudo journalctl --sync; sudo journalctl -u parkingd -p warning -o cat")
     assert '"level": "warning"' in log
     assert '"level": "info"' not in log
-    two.type(re.findall("sudo chown .*", log)[0] + " && sudo systemctl restart parkingd")
+    (fatal,) = (json.loads(it) for it in log.splitlines() if '"event": "fatal"' in it)
+    two.type(re.findall("sudo chown .*", fatal["hint"])[0] + " && sudo systemctl restart parkingd")
 
 
 def test_daily_backups_begin_with_an_upgrade_unless_they_are_turned_off(site: Site) -> None:
