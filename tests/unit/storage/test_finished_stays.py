@@ -188,3 +188,30 @@ def test_a_withdrawal_takes_back_only_the_exit_of_its_own_time(ahead_ms: int, ho
     withdrawal = line(HOUR_MS + 2, "exit_withdrawn", "AAA111", ahead_ms=ahead_ms)
     (usage,) = report(history_of(entry, exit_, withdrawal), 0, DAY_MS).groups
     assert usage.parked_ms == hours * HOUR_MS
+
+
+def test_the_newest_stays_are_not_finished(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(finished_stays, "LINES_LEFT", 2)
+    history = history_of(*stay("AAA111", 0, 1_000), *stay("CCC333", 2_000, 3_000, "staff"))
+    report(history, 0, DAY_MS)
+    assert history.connection.execute("SELECT name FROM finished_times").fetchall() == [("acme",)]
+
+
+def test_a_stay_whose_times_are_shared_with_other_lines_is_not_finished() -> None:
+    lines = [
+        *stay("AAA111", 0, 1_000),
+        *stay("AAA111", 1_000, 2_000),
+        *stay("AAA111", 2_000, 3_000),
+    ]
+    history = history_of(*(it._replace(event=number) for number, it in enumerate(lines, 1)))
+    report(history, 0, DAY_MS)
+    assert replayed_lines(history) == 6
+
+
+def test_an_entry_that_arrives_after_its_exit_was_added_to_the_totals_counts() -> None:
+    entry, exit_ = stay("AAA111", 0, HOUR_MS)
+    history = history_of(exit_, line(9 * DAY_MS, "denied", "B1"))
+    history.run_counts(0)
+    run_steps(group_lines.add_to_totals(history.connection, MONDAY_MS))
+    pull(history, history_of(entry, line(1, "denied", "B2")))
+    assert report(history, 0, DAY_MS) == replayed(history, 0, DAY_MS)
