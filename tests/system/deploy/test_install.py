@@ -71,6 +71,11 @@ RUN cd /home/tech/parkingd && runuser -u tech -- sh -c "python3 -m venv .venv &&
 PACKAGE = ".venv/lib/python3*/site-packages/parkingd"
 FILES = "sudo find /etc /opt /usr/local /var/lib /home/tech/.local -name '*parkingd*' | sort"
 SETTINGS = "sudo cat /etc/parkingd/parkingd.toml"
+ACCOUNTS = "Plate,Account\nTENANT1,paid\nOWES2,overdue\n"
+NIGHTLY_IMPORT = (
+    "sudo parkingd-ctl list import ~/accounts.csv --group tenants --replace --column plate=Plate"
+    " --column access=Account --word paid=allow --word overdue=deny"
+)
 HEADWAY_S = 1.0
 """From the pulse for one car to the arrival of the next."""
 CAR = (
@@ -398,11 +403,16 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
     (check,) = blocks_under(UPGRADING, "3. Check each machine")
     one, two = both = site.machine("parkingd-test-blank"), site.machine("parkingd-test-blank")
     unpack(PREVIOUS, tmp_path / "previous")
+
+    def check_out(terminal: Terminal, folder: str) -> None:
+        # `git checkout` also leaves build/.
+        terminal.type(f"rm -rf $(ls /previous) $(ls ~/new); cp -r {folder}/* .")
+
     for it in both:
         engine.run("cp", tmp_path / "previous", f"{it.machine.name}:/previous")
         it.type("mkdir ~/new; mv * ~/new; cp -r /previous/* .")
         it.type(f"python{DEBIAN_PYTHON} -m venv .venv; .venv/bin/pip install --quiet .")
-        it.type("rm -r $(ls /previous); cp -r ~/new/* .")  # `git pull` also leaves build/.
+        it.type("cat > ~/accounts.csv", stdin=ACCOUNTS)
     one.type(f"parkingd install --name lane-1 --spaces 2000 --gates 2 --address {SHARED}")
     entrance, _ = blocks(PAGE, "toml")[0].split("[gates.2]")
     one.type("cat > devices.toml", stdin=entrance)
@@ -410,9 +420,13 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
     token = one.type("sudo parkingd-ctl token add camera lane 2> /dev/null").strip()
     one.ask("list add SEASON1 --group season --days mon-fri")
     one.ask("list add DENIED1 --deny --reason unpaid")
+    one.ask("list add GUEST1 --only-group hotel --from 2090-06-05 --until 2090-06-07")
+    one.type(NIGHTLY_IMPORT)
     two.type(one.ask("invite lane-2")["command"])
     kept = {command: one.ask(command)["items"] for command in ("list", "tokens", "users")}
     assert all(kept.values())
+    (block,) = (it for it in kept["list"] if it["plate"] == "OWES2")
+    del block["block_source"], block["time"]  # A newer import gives the block its owner.
     passed: dict[str, float] = {}
 
     def assert_both_have_everything(version: str) -> None:
@@ -425,12 +439,23 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
             lambda: one.ask("status")["root"] == two.ask("status")["root"], "one checksum", START_S
         )
 
+    with traffic(site, token, passed):
+        check_out(one, "~/new")
+        assert f"over {PREVIOUS}" in one.type(upgrade)
+        one.type(f"{NIGHTLY_IMPORT}; sudo parkingd-ctl set time-zone Europe/Berlin")
+        check_out(one, "/previous")
+        one.type(upgrade)
+        one.type(NIGHTLY_IMPORT)
+    assert_both_have_everything(PREVIOUS)
+
     for it in both:
         it.type(back_up)
+    backed_up = dict(passed)
     with traffic(site, token, passed):
-        assert f"over {PREVIOUS}" in one.type(upgrade)
-        one.type("sudo parkingd-ctl set time-zone Europe/Berlin")
-        two.type(upgrade)
+        for it in both:
+            check_out(it, "~/new")
+            it.type(upgrade)
+            it.type(NIGHTLY_IMPORT)
         until(lambda: "would survive" in one.ask("status")["failover"]["text"], "failover", START_S)
     assert_both_have_everything(__version__)
     for it in both:
@@ -438,11 +463,14 @@ def test_two_machines_are_upgraded_from_the_previous_release_and_back_under_traf
         assert "Nothing has to be changed" in it.type("parkingd install")
         it.type(f"diff --recursive --brief --exclude=__pycache__ parkingd {PACKAGE}")
 
-    with traffic(site, token, passed):
+    for it in both:
+        check_out(it, "/previous")
+    for block in blocks_under(UPGRADING, "The way back"):
         for it in both:
-            it.type("rm -r $(ls ~/new); cp -r /previous/* .")
-            it.type(upgrade)
+            it.type(block)
+    passed = backed_up
     assert_both_have_everything(PREVIOUS)
+    site.opens_for(token, "RESTORED")
 
 
 def test_whatever_ends_an_installation_after_the_stop_leaves_a_running_service(site: Site) -> None:
