@@ -87,8 +87,8 @@ def _last_minute(_: Site) -> Values:
 
 
 def _changed_tickets(site: Site) -> Values:
-    note = f"renewed by the clerk {site.record.new_plate().title()}"
-    return {"rows": [replace(it, reason=note) for it in site.record.valid[:IMPORT_ROWS_MAX]]}
+    holder = f"Company {site.record.new_plate().title()}"
+    return {"rows": [replace(it, holder=holder) for it in site.record.valid[:IMPORT_ROWS_MAX]]}
 
 
 def _past_cars(site: Site) -> Values:

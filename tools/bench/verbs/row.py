@@ -112,9 +112,9 @@ def _has_small_answer(timing: Timing) -> bool:
 
 
 def _is_simple(timing: Timing) -> bool:
-    """Whether the command sends one verb of the control socket, and reads no table."""
+    """Whether the command sends one verb of the control socket, and moves no table or database."""
     verb = commands.VERBS.get(timing.request.verb)
-    return verb is not None and verb.answer != "ImportResult"
+    return verb is not None and verb.answer not in ("ImportResult", "Backup")
 
 
 def _relative_to_track(timing: Timing) -> float:
