@@ -12,7 +12,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from tests.system.strong.etcd import EtcdCluster
-from tools.bench.cars import Row, cars
+from tools.bench.cars import Row, ask, cars
 from tools.bench.etcd_client import EtcdClient
 from tools.bench.figures import Figure, shown
 from tools.bench.processes import Lot, cpu_s
@@ -40,7 +40,10 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
     pairs: dict[int, list[Pair]] = {depth: [] for depth in DEPTHS}
     for run in range(runs):
         with etcd_cluster() as etcd, Lot() as lot, closing(Puts(etcd, cars(run))) as puts:
-            entries = Entries(lot.start_all(*NAMES), cars(run))
+            nodes = lot.start_all(*NAMES)
+            for node in nodes:  # Otherwise the first comparison of the journals copies each entry.
+                ask(node.connect(), "wait", {"conditions": [["past", 1, False]]})
+            entries = Entries(nodes, cars(run))
             entries.run(max(DEPTHS), WARM_UP_S)
             entries.count()
             puts.run(max(DEPTHS), WARM_UP_S)

@@ -64,7 +64,7 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
         Figure("lane", "camera's post -> relay, not at the owner, p50", "ms", tuple(own),
                f"minimal {shown(median(minimal))}"),
         Figure("lane", "  as a multiple of the minimal server in the same run", "x", ratios, "1",
-               note="Python's http.server; it syncs one line and tells the relay"),
+               must=2.5, note="Python's http.server; it syncs one line and tells the relay"),
     ]  # fmt: skip
 
 
