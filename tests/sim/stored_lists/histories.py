@@ -18,7 +18,7 @@ _MODULES = {
     "parsing": "carpark.api.command_parsing",
     "state": "core.state.lot_state",
     "kinds": "core.events.kinds",
-    "terms": "core.events.terms",
+    "checks": "protocol.wire.checks",
     "hybrid": "core.time.hybrid",
     "errors": "errors",
 }
@@ -29,9 +29,12 @@ _ticks = count(1)
 def importable_version(*, is_released=False):
     """The modules of the parkingd that Python finds now, which is 0.8.0 or the working tree."""
     paths = _MODULES | (_MODULES_OF_RELEASE if is_released else {})
-    version = SimpleNamespace(**{it: import_module(f"parkingd.{paths[it]}") for it in paths})
-    version.booked_period = version.terms.Booking if is_released else version.terms.BookedPeriod
-    return version
+    return SimpleNamespace(**{it: import_module(f"parkingd.{paths[it]}") for it in paths})
+
+
+def _with_tuples(value):
+    """The value as msgpack decodes it, also if it has been through JSON."""
+    return tuple(map(_with_tuples, value)) if isinstance(value, list | tuple) else value
 
 
 def spellings(seed):
@@ -63,7 +66,7 @@ class Replica:
         seq = 1 + sum(origin == self._origin for origin, _ in self.events)
         latest = max((it[2] for it in self.events.values()), default=0)
         time = max(self._version.hybrid.from_ms(now_ms) + next(_ticks) % 1_000, latest + 1)
-        self.receive([[self._origin, seq, time, list(body)]])
+        self.receive([[self._origin, seq, time, list(body._replace(terms=body.terms.packed))]])
         return self._version.kinds.Event(self._origin, seq, time, body)
 
     def receive(self, events):
@@ -73,11 +76,9 @@ class Replica:
                 self.events[origin, seq] = [origin, seq, time, body]
                 # As on the wire, a version ignores the fields that a later one has appended.
                 listing = version.kinds.Listing(*body[: len(version.kinds.Listing._fields)])
-                terms = version.terms.Terms(*listing.terms)
-                booking = terms.booking and version.booked_period(*terms.booking)
                 listing = listing._replace(
-                    covers=tuple(map(tuple, listing.covers)),
-                    terms=terms._replace(booking=booking, unknown=()),
+                    covers=_with_tuples(listing.covers),
+                    terms=version.checks.terms(_with_tuples(listing.terms)),
                 )
                 self.state.apply(version.kinds.Event(origin, seq, time, listing))
 
