@@ -701,20 +701,25 @@ def test_an_orphaned_wal_is_not_applied_to_the_next_database(tmp_path: Path) -> 
 
 
 class DiskStall:
-    """A disk that blocks every commit while it is stalled."""
+    """A disk that blocks every write while it is stalled. As in SQLite, a commit without changes
+    does not use the disk: the store's background work makes such commits at any time."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self._awake = threading.Event()
         self._awake.set()
-        for name in ("commit", "test_write"):
-            monkeypatch.setattr(Database, name, self._late(getattr(Database, name)))
+        commit, test_write = Database.commit, Database.test_write
 
-    def _late(self, write: Callable[[Database], None]) -> Callable[[Database], None]:
-        def write_late(database: Database) -> None:
+        def commit_late(database: Database) -> None:
+            if database.changed_rows or database._is_buffered:
+                assert self._awake.wait(TIMEOUT_S)
+            commit(database)
+
+        def test_write_late(database: Database) -> None:
             assert self._awake.wait(TIMEOUT_S)
-            write(database)
+            test_write(database)
 
-        return write_late
+        monkeypatch.setattr(Database, "commit", commit_late)
+        monkeypatch.setattr(Database, "test_write", test_write_late)
 
     def begin(self) -> None:
         self._awake.clear()
@@ -725,9 +730,7 @@ class DiskStall:
 
 def watch(node: Node) -> Fact:
     """Poll as the event loop does, until the store reports something."""
-    while node.facts.empty():
-        node.store.watch()
-        time.sleep(0.01)
+    until(lambda: node.store.watch() or not node.facts.empty(), "a report of the store")
     return node.receive()
 
 
