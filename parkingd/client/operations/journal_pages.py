@@ -29,9 +29,9 @@ little memory."""
 OUTPUT_CHECK_S: Final = 0.25
 """How often an idle reader checks that its output is still being read."""
 
-WINDOW_GROWTH: Final = 8
-"""The search for the newest events starts with a window of as many events as it needs, which grows
-by this factor."""
+WINDOW_EVENTS: Final = 1_000
+WINDOW_GROWTH: Final = 4
+"""The search for the newest events starts with this window, which grows by this factor."""
 
 
 class Selection(NamedTuple):
@@ -139,7 +139,7 @@ class JournalScan:
 
         Holds at most ``count`` matches in memory, and searches the end of the journal first.
         """
-        window = count
+        window = max(WINDOW_EVENTS, count)
         while True:
             found: deque[Document] = deque(maxlen=count)
             after = _before(end, window)
