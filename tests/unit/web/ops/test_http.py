@@ -379,6 +379,19 @@ def test_a_client_is_accepted_after_a_transient_error(
     assert server.get("/livez").status == 200
 
 
+@pytest.mark.parametrize(("is_scarce", "kept"), [(False, 6), (True, 3)])
+def test_silent_clients_are_limited_to_two_turns_only_while_descriptors_are_scarce(
+    server: Running, monkeypatch: pytest.MonkeyPatch, is_scarce: bool, kept: int
+) -> None:
+    monkeypatch.setattr(http, "ACCEPTED_PER_TURN", 1)
+    monkeypatch.setattr(http, "are_descriptors_scarce", lambda: is_scarce)
+    with contextlib.ExitStack() as clients:
+        *_, last = [clients.enter_context(server.connect()) for _ in range(6)]
+        last.ask("/livez")
+        assert last.reply().status == 200
+        until(lambda: server.server.clients == kept, f"{kept} connections", timeout_s=5)
+
+
 def test_the_owner_learns_of_an_unusable_listener(
     server: Running, monkeypatch: pytest.MonkeyPatch
 ) -> None:
