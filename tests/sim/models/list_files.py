@@ -52,6 +52,7 @@ class File(NamedTuple):
         text = text.replace("permit", "shared permit")
         named = (it for it in ("group", "reason") if it in rows[0])
         columns += tuple(f"{it}={it}" for it in named)
+        words += ("only-a-car=allow",)  # An empty cell is never a merged one here.
         flags = self.dialect is DENY, self.replace, ALL_ENTRIES_MAX if self.replace else None
         return Import(text, self.group or None, columns, words, *flags)
 
