@@ -18,6 +18,7 @@ from parkingd.formats.lists.header import (
     is_text,
     is_total,
 )
+from parkingd.formats.lists.known_cells import stands_for_no_plate
 from parkingd.formats.lists.plate_cells import tidy
 from parkingd.formats.lists.records import COLUMNS_MAX, ITEMS_SHOWN_MAX, BadRow, Block, Line, Sheet
 from parkingd.formats.lists.table import Table
@@ -123,7 +124,7 @@ class SheetTables:
         filled = [it for it in cells if it]
         if _RULE.fullmatch("".join(filled)):
             return _Kind.RULE
-        if self._is_header(cells, table):
+        if self._is_header(cells, table) and (is_apart or not self._is_card_holder(cells, table)):
             return _Kind.HEADER
         if is_comment(filled):
             return _Kind.HEADING if limit_in(" ".join(filled)) else _Kind.REMARK
@@ -179,6 +180,13 @@ class SheetTables:
             return count > 1
         is_name = self._finder.field_of(own) in CAR_FIELDS and len(own) > _SHORT_NAME_MAX
         return is_name or not (own.isupper() or own.isdecimal())
+
+    def _is_card_holder(self, cells: Sequence[str], table: Table) -> bool:
+        """Whether this is a holder without a plate, in whose row a word such as ``card`` is a
+        value. As a header, it would have only known names, or one for the plates."""
+        own = "".join(cells[table.car_place : table.car_place + 1])
+        fields = {self._finder.field_of(it) for it in cells if it}
+        return stands_for_no_plate(own) and None in fields and "plate" not in fields
 
     def _further_table(self, line: Line, above: Table) -> Table:
         """If the cars stay in their column, an empty cell keeps the name above it."""

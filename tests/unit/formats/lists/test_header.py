@@ -118,6 +118,21 @@ def test_a_row_with_a_car_is_no_header(count):
     assert len(plates("\n".join(("Name,Type,Credential", *rows)), "plate=3")) == count
 
 
+@pytest.mark.parametrize("count", [1, 40])
+@pytest.mark.parametrize("row", [",Other Ltd,active,card", "-,Other Ltd,,RFID", "n/a,A Ltd,,Badge"])
+def test_a_holder_who_has_a_card_and_no_plate_is_no_header(row, count):
+    above = [f"ABC{100 + n},Example Ltd,active,cash" for n in range(count)]
+    text = "\n".join(("Plate,Name,Status,Via", *above, row, "XYZ100,Sample Ltd,blocked,cash"))
+    rows = [it for it in known(text, "ignore=Via").rows if isinstance(it, PlateRow)]
+    assert (len(rows), rows[-1].plate, rows[-1].is_denied) == (count + 1, "XYZ100", True)
+
+
+@pytest.mark.parametrize("header", ["\n,Card,Xyz", ",Card,Name", ",Plate,Xyz"])
+def test_a_second_table_may_begin_in_another_column(header):
+    found = plates(f"Plate,Name\nABC101,Example Ltd\n{header}\n,12345678,")
+    assert [it.plate.removeprefix("RFID") for it in found] == ["ABC101", "12345678"]
+
+
 def test_the_last_row_of_a_narrower_table_is_not_cut_off():
     assert len(plates("Plate;Name;Phone\nAB123;Bob;1\nPlate;Name\nCD456;Al")) == 2
 
