@@ -5,7 +5,8 @@ and with the flags that its owner has added after a dry run.
 2. With the owner's flags, the tree gives the true list. On a later night, a row may fail because
    of something new in it. That is only reported, unless it costs another holder's row, or the
    command has answered it. Removals wait exactly if the group would shrink too much. Only
-   without --replace, an unknown column that was empty may refuse a later file.
+   without --replace, an unknown column that was empty may refuse a later file. So may a wrong
+   guess of its code page, if the message asks for --encoding.
 3. The release accepts the owner's flags, and reads no worse with them.
 4. Whether the tree refuses a file does not depend on the date.
 5. The tree admits no car that an attendant has blocked.
@@ -91,7 +92,7 @@ def _wrong_barriers(night, outcome, cars):
 def _wrong_details(layout, night, outcome, cars):
     for car in (it for it in cars if it.has_row and not it.obstacle(night.day)):
         entry = outcome.entries.get(car.plate, {})
-        if car.group and entry.get("group") != car.group:
+        if car.group and entry.get("group") != (layout.own_group or car.group):
             yield "a wrong group", car.plate
         if layout.keeps_holders and entry.get("holder") != car.holder:
             yield "a wrong holder", car.plate
@@ -137,7 +138,9 @@ def _later_questions(keeper, flags, outcomes):
             yield Finding(f"the answers do not suffice: {cause}", number)
         elif status == _REFUSED:
             is_new_column = not keeper.layout.replaces and cause.startswith("the column _ is not")
-            yield Finding(f"a later file is refused: {cause}", number, not is_new_column)
+            is_garbled = "--encoding" in messages and "--encoding" not in given
+            is_failure = not (is_new_column or is_garbled)
+            yield Finding(f"a later file is refused: {cause}", number, is_failure)
         elif not questions:
             yield Finding(f"a later row fails without a question: {cause}", number)
         for it in questions if number and status != _REFUSED else ():

@@ -55,6 +55,13 @@ class Layout:
         return next((it.meaning for n, it in numbered if label in (it.name, str(n))), None)
 
     @property
+    def own_group(self):
+        """The group that a column `List` gives to every ticket. It overrules `--group`, unless the
+        job replaces that group."""
+        is_listed = Column("List", "access") in self.columns and self.header != "missing"
+        return self._words[0] if is_listed and self.group and not self.replaces else None
+
+    @property
     def facts(self):
         """The flags that are true of the file."""
         words = self._words if self.kind in ("billing", "bookings") else ()
