@@ -41,6 +41,11 @@ ATTEMPT_MS: Final = 1_000
 """Timeout of one attempt to reach the etcd quorum. The next check tries again."""
 
 
+def held_request(denial: bytes) -> bytes:
+    """The request id of the entry that a hold records for the denial with this id."""
+    return blake2b(denial, digest_size=REQUEST_ID_BYTES, person=b"held").digest()
+
+
 class OpenedGates:
     """Ends the waits of drivers whose barrier has opened, and records the cars that a hold lets
     in."""
@@ -122,8 +127,7 @@ class OpenedGates:
             return
         hold = self._state.metadata.mode_event(gate, shared.site_time(now))
         if hold is not None and isinstance(hold.body, Setting) and self._is_outside(line, now):
-            seed = line.request or str(line.at_ms).encode()
-            request = blake2b(seed, digest_size=REQUEST_ID_BYTES, person=b"held").digest()
+            request = held_request(line.request or str(line.at_ms).encode())
             entry = LetIn(line.plate or UNREADABLE, gate, request, by=hold.body.by)
             shared.replies.when_decided(partial(self._lanes.cameras.on_let_in, entry, now))
             self._recording.perform(entry, now)

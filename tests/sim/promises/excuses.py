@@ -26,6 +26,7 @@ class Excuse(Enum):
     READ_APART = "Two readings of one car are a conflict if neither node knew of the other reading"
     UNUSED_ADMISSION = "A car that was admitted but did not drive in stays recorded"
     ADMITTED_COPY = "one copy of a request is denied, and a later copy is admitted"
+    HELD_OPEN = "a hold also records a denied car that has left"
     LOSS = "Every lost message can add a retry"
     UNHEALTHY = "The deadlines apply to healthy nodes"
     UNCONNECTED = "until discovery connects them, both sides serve every gate"
@@ -39,7 +40,7 @@ class Excuse(Enum):
 
 
 WITHOUT_FAULT: Final = frozenset(
-    {Excuse.ADMITTED_COPY, Excuse.SPLIT_READING, Excuse.ERASED_AND_IMPORTED}
+    {Excuse.ADMITTED_COPY, Excuse.HELD_OPEN, Excuse.SPLIT_READING, Excuse.ERASED_AND_IMPORTED}
 )
 """The limits that need no fault of a machine or of the network."""
 
