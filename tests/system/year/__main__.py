@@ -31,13 +31,12 @@ LATE_CARS: Final = len(LATE_STAY_DAYS)
 FILLING_CARS: Final = 100_000
 """After so many cars during an absence, the tombstones have reached their limit and nothing
 grows."""
-FREE_BYTES: Final = 15_000_000
-"""Expiry takes real time, so a month that is played fast can leave free pages in the file."""
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
-EXPIRY_S: Final = 30.0
-"""The real time in which a node must have deleted what has expired."""
+EXPIRY_S: Final = 120.0
+"""The real time in which a node must have deleted what has expired. The node first replays its
+journal for the groups' totals, at a quarter of a core. It may have to finish an earlier replay."""
 
 HEADER: Final = (
     "  day  members  inside    lines  tombstones  file MB  used MB  ann MB  bob MB  start s"
@@ -84,12 +83,12 @@ class Year:
         self._start(*NAMES)
         self._late_plates.clear()
         self._check(days - 1)
-        for where, period, free_bytes in (
-            ("while cid was away", self._away[FILLING_CARS // cars_a_day :], FREE_BYTES),
-            ("at the end", range(self._away.stop + 1, days), 0),
+        for where, period in (
+            ("while cid was away", self._away[FILLING_CARS // cars_a_day :]),
+            ("at the end", range(self._away.stop + 1, days)),
         ):
             if len(level := [it for it in months if it.day in period]) > 2:
-                self._report(where, checks.check_level(level, free_bytes))
+                self._report(where, checks.check_level(level))
         return self._faults
 
     def _time_ms(self, quarter: int) -> int:

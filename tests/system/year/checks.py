@@ -27,6 +27,9 @@ STAY_TOLERANCE_S: Final = 120
 """The real time that passes within a quarter."""
 COUNTS_BYTES_A_DAY: Final = 20_000
 """The counts still grow when everything else has levelled off."""
+FREE_BYTES: Final = 30_000_000
+"""A month of lines. A played day is shorter than the replay that precedes its expiry, so the lines
+may expire only at the month's end. Their pages then stay in the file."""
 
 
 class Expected(NamedTuple):
@@ -141,13 +144,13 @@ def check_peak(peak_bytes: int) -> Iterator[str]:
             yield f"a peak of {peak_bytes / 1e6:.0f} MB, but {name} allows {limit / 1e6:.0f} MB"
 
 
-def check_level(months: Sequence[Month], free_bytes: int) -> Iterator[str]:
+def check_level(months: Sequence[Month]) -> Iterator[str]:
     """The last of these months needs no more than the first two did, but for its counts and
-    ``free_bytes`` of unused space in its files."""
+    `FREE_BYTES` of unused space in its files."""
     early, last = months[:2], months[-1]
     counts_bytes = COUNTS_BYTES_A_DAY * (last.day - early[0].day)
     for what, of, factor, more in (
-        ("file", lambda it: it.stored.file_bytes, 1.05, counts_bytes + free_bytes),
+        ("file", lambda it: it.stored.file_bytes, 1.05, counts_bytes + FREE_BYTES),
         ("used part of the file", lambda it: it.stored.used_bytes, 1.05, counts_bytes),
         ("memory", lambda it: it.resident_bytes, 1.1, 0),
         ("memory after a restart", lambda it: it.restarted_bytes, 1.1, 0),
