@@ -23,6 +23,7 @@ ONCE_FAILED: Final[dict[Seed, str]] = {
         7710034,
     ): "a car leaves twice in 7 s, and the entry between is buffered: a limit of P3",
     ("site", 285679971): "a hold records a denied car that has driven off: a limit of P3",
+    ("storm", 285679978): "a restored node lacks the barrier, and the other one's disk hangs",
     ("exact", 532664796): "only one node takes a misreading for a second reading: a limit of P16",
     ("exact", 532664828): "a stay is imported again after its erasure: a limit of P16",
     ("site", 25, "power-cut"): "a buffered reading meets a record of a slow clock",

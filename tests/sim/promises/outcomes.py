@@ -10,6 +10,8 @@ running node that knows the barrier. If that process lives on, one of these must
 - A response states why no pulse is due.
 - The car was read before, and the relay has just had a command. A failing disk can withhold the
   response that says so.
+- In a storm, a node that does not know the barrier has recorded the car. The others may take their
+  copies for old retries, which must open nothing.
 
 No line may report a stranded driver without a cause:
 
@@ -129,6 +131,9 @@ class OutcomeChecker:
             if (id_ := self._handles.pop(reply.handle, None)) is not None:
                 reading = self._readings[id_]
                 reading.outcome = reading.outcome or _stated_outcome(reply.outcome)
+                is_decided = not isinstance(reply.outcome, Failure)
+                if is_decided and self._cluster.options.is_storm and not _knows_barrier(machine):
+                    reading.outcome = reading.outcome or "unknown_barrier"
 
     def _note_line(self, machine: Machine, line: Occurrence) -> None:
         reading = self._readings.get(line.request or b"")
