@@ -20,7 +20,7 @@ COUNTS_DAYS: Final = RETENTION_DAYS + 400
 
 ABSENT_TOMBSTONES: Final = 50_000
 """While a member is away, expired tombstones are kept up to this number."""
-PEAK_BYTES_MAX: Final = 200_000_000
+PEAK_BYTES_MAX: Final = 250_000_000
 """What docs/operate/machines.md tells an operator to reserve."""
 
 STAY_TOLERANCE_S: Final = 120
