@@ -127,7 +127,7 @@ def test_a_holder_who_has_a_card_and_no_plate_is_no_header(row, count):
     assert (len(rows), rows[-1].plate, rows[-1].is_denied) == (count + 1, "XYZ100", True)
 
 
-@pytest.mark.parametrize("header", ["\n,Card,Xyz", ",Card,Name", ",Plate,Xyz"])
+@pytest.mark.parametrize("header", ["\n,Card,Xyz", ",Card,Name", ",Plate,Xyz", "Xyz,Card"])
 def test_a_second_table_may_begin_in_another_column(header):
     found = plates(f"Plate,Name\nABC101,Example Ltd\n{header}\n,12345678,")
     assert [it.plate.removeprefix("RFID") for it in found] == ["ABC101", "12345678"]
