@@ -25,12 +25,14 @@ from tests.support.samples import (
     is_in,
 )
 
-VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0")
+VERSIONS = ("0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0")
 LOCAL = tuple(f"{version}/local" for version in VERSIONS)
 CAMERAS = tuple(f"{version}/cameras" for version in VERSIONS if version != "0.2.0")
+HOLIDAYS = ("0.7.0/holidays", "0.8.0/holidays", "0.9.0/holidays")
+TICKETS = ("0.9.0/tickets",)
 
 
-@pytest.fixture(params=(*LOCAL, *CAMERAS, "0.7.0/holidays", "0.8.0/holidays"))
+@pytest.fixture(params=(*LOCAL, *CAMERAS, *HOLIDAYS, *TICKETS))
 def sample(request: pytest.FixtureRequest) -> Sample:
     return Sample(request.param)
 
@@ -96,6 +98,18 @@ def test_the_stored_plate_list_regions_and_request_ids_still_apply(
     gary: Daemon, sample: Sample
 ) -> None:
     assert_decides_by_the_record(gary, sample)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("sample", TICKETS, indirect=True)
+def test_a_stored_block_keeps_its_owner_and_leaves_the_ticket(gary: Daemon, tmp_path) -> None:
+    accounts = tmp_path / "accounts.csv"
+    accounts.write_text("Plate,Status\nUNPAID1,active\nBLOCKED1,active\n")
+    gary.read("list", "import", accounts, "--group", "tenants")
+    assert gary.read("enter", "UNPAID1", 1)["decision"] == "admitted"
+    assert gary.ctl("enter", "BLOCKED1", 1).document["reason"] == "plate_denied"
+    gary.read("list", "unblock", "BLOCKED1")
+    assert gary.read("enter", "BLOCKED1", 1)["group"] == "season"
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ from tests.support.samples import Sample
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["0.6.0", "0.7.0", "0.8.0"])
+@pytest.mark.parametrize("version", ["0.6.0", "0.7.0", "0.8.0", "0.9.0"])
 def test_a_database_of_format_4_keeps_its_settings(cluster, version):
     sample = Sample(f"{version}/timetables")
     gary = sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))
@@ -21,7 +21,7 @@ def test_a_database_of_format_4_keeps_its_settings(cluster, version):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["0.7.0", "0.8.0"])
+@pytest.mark.parametrize("version", ["0.7.0", "0.8.0", "0.9.0"])
 def test_a_database_of_format_5_keeps_its_holidays_and_its_hours(cluster, version):
     sample = Sample(f"{version}/holidays")
     gary = sample.start(cluster, "gary", "--data-dir", sample.restore("gary", cluster))

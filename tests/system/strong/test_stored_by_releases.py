@@ -10,7 +10,9 @@ from tests.support.samples import Sample, assert_decides_by_the_record, assert_h
 from tests.system.strong.etcd import EtcdCluster
 
 
-@pytest.mark.parametrize("version", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"])
+@pytest.mark.parametrize(
+    "version", ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0"]
+)
 @pytest.mark.parametrize("has_disk", [True, False], ids=["its-own-disk", "an-empty-disk"])
 def test_a_node_reads_and_continues_the_log(
     version: str, has_disk: bool, cluster: Cluster, one: EtcdCluster

@@ -106,6 +106,18 @@ OF_LEVEL_7: Final = (
     "list add ACME1 --group acme",
     "enter ACME1 1",
 )
+ACCOUNTS: Final = "Plate,Holder,Status\nPAID1,First Ltd,active\nUNPAID1,Second Ltd,blocked\n"
+OF_LEVEL_9: Final = (
+    "list add SEASON1 --group season --until 2090-12-31",
+    "list add SEASON1 --only-group hotel --from 2089-06-05 --until 2089-06-07",
+    "list add BLOCKED1 --group season",
+    "list add BLOCKED1 --deny --reason unpaid",
+    f"list import {FILES}/accounts.csv --group tenants",
+    "enter SEASON1 1",
+    "enter PAID1 1",
+    "exit PAID1 2",
+)
+"""Independent entries of one plate, and the blocks of a person and of a file."""
 REPEATED: Final = "enter AGAIN1 2 --request-id 3f0a9c5e7d214b86a1c2d3e4f5061728"
 LISTINGS: Final = ("vehicles", "unmatched", "settings", "list")
 DOCUMENTS: Final = ("lot", "devices export", "tokens", "users")
@@ -121,6 +133,7 @@ def record(
     """Play a history on a node of the release, and keep its answers and its data directory."""
     with Cluster(root) as cluster, Ctl(release.python, cluster) as ctl:
         (root / "devices.toml").write_text(DEVICES)
+        (root / "accounts.csv").write_text(ACCOUNTS)
         daemon = cluster.start(NODE, *flags, command=release.daemon)
 
         def ask(words: str) -> list[Any]:
@@ -197,6 +210,7 @@ def record_stored(release: Release, folder: Path, scratch: Path) -> None:
     record(release, folder / "cameras", scratch / "cameras", history=WITH_CAMERAS + OF_LEVEL_4)
     record(release, folder / "timetables", scratch / "timetables", history=OF_LEVEL_6)
     record(release, folder / "holidays", scratch / "holidays", history=OF_LEVEL_7)
+    record(release, folder / "tickets", scratch / "tickets", history=OF_LEVEL_9)
     with EtcdCluster(scratch / "etcd") as etcd:
         flags = ("--admission", "strong", *etcd.flags)
         record(release, folder / "strong", scratch / "strong", flags)
