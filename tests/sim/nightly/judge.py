@@ -7,7 +7,8 @@ and with the flags that its owner has added after a dry run.
    command has answered it. Removals wait exactly if the group would shrink too much. Only
    without --replace, an unknown column that was empty may refuse a later file. So may a wrong
    guess of its code page, if the message asks for --encoding.
-3. The release accepts the owner's flags, and reads no worse with them.
+3. The release accepts the owner's flags, and reads no worse with them. It knows fewer words, so it
+   may refuse a file and ask for --word.
 4. Whether the tree refuses a file does not depend on the date.
 5. The tree admits no car that an attendant has blocked.
 
@@ -144,7 +145,7 @@ def _later_questions(keeper, flags, outcomes):
         elif not questions:
             yield Finding(f"a later row fails without a question: {cause}", number)
         for it in questions if number and status != _REFUSED else ():
-            answer = it.true_answer(keeper.layout.facts)
+            answer = it.true_answer(keeper.layout.facts_about(it.column))
             is_answered = all(f"{one} ".replace("=", " ").casefold() in given for one in answer)
             how = "has no true new answer" if is_answered else f"needs --{answer[0].name}"
             where = keeper.layout.meaning_of(it.column) if it.column else "date"
@@ -180,7 +181,9 @@ def _worse_in_release(keeper, original, amended):
     number = true_nights(keeper, amended)
     if true_nights(keeper, original) > number:
         kind, _ = next(faults(keeper.layout, keeper.nights[number], amended[number]))
-        yield Finding(f"the release reads worse with the answers: {kind}", number)
+        status, messages, *_ = amended[number]
+        lacks_word = status == _REFUSED and "words that are neither allow nor deny" in messages
+        yield Finding(f"the release reads worse with the answers: {kind}", number, not lacks_word)
     elif amended[0].status == _REFUSED:
         cause = _gist(amended[0].messages)
         is_new = cause != _gist(original[0].messages) and cause.startswith("--")

@@ -85,6 +85,12 @@ class Layout:
             *([Flag("deny")] if self.kind == "blocks" else []),
         ]
 
+    def facts_about(self, column):
+        """The true answers to a question about this column, or about the file if it is None. A
+        word has its meaning only in the column of access: a holder's name may be Deny."""
+        has_words = not column or self.meaning_of(column) in ("access", "booking")
+        return [it for it in self.facts if has_words or it.name != "word"]
+
     def rows(self, cars, day):
         rows = [[self._cell(column, car, day) for column in self.columns] for car in cars]
         if self.header == "missing":

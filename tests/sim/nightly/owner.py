@@ -17,11 +17,11 @@ class Amendment(NamedTuple):
 
 def amend(keeper, version):
     flags, rounds, unoffered = [], [], []
-    facts = keeper.layout.facts
     for _ in range(_ROUNDS_MAX):
         count = len(flags)
         messages = version.dry_run(keeper.layout, keeper.nights[0], flags)
         for question in questions_in(messages):
+            facts = keeper.layout.facts_about(question.column)
             answer = question.true_answer(facts)
             if not answer and question.column:
                 answer = list(filter(Flag("column", f"FIELD={question.column}").fits, facts))[:1]
