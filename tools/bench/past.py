@@ -22,9 +22,9 @@ from parkingd.protocol.wire.messages import PastAsk, PastChanges
 from parkingd.storage.disk.data_dir import DATABASE_FILE
 from parkingd.storage.history.counts_table import put_counted_seq
 from parkingd.storage.history.journal_table import greatest_seq, insert_lines
-from parkingd.storage.history.line_index import add_blocks
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError, Figure
+from tools.bench.idleness import wait_until_idle
 from tools.bench.processes import CLUSTER, Lot, Node, equal_checksums, in_sync
 
 DAYS: Final = 30
@@ -66,9 +66,8 @@ def measure(runs: int, *, quick: bool) -> list[Figure]:
 
 
 def start_with_past(lot: Lot, cars_a_day: int, counted_days: int = DAYS) -> Node:
-    """Start a daemon that has the lines of `DAYS` days, and wait until it has counted those of the
-    last ``counted_days``. The others are stored as if it had, but without counts. All lines are
-    indexed, because a row would otherwise measure the daemon while it builds the index."""
+    """Start a daemon that has the lines of `DAYS` days, and wait until it has indexed them, and
+    counted those of the last ``counted_days``. The others are stored as counted, without counts."""
     (ann,) = lot.start_all("ann")
     ann.stop()
     (path,) = lot.home.rglob(DATABASE_FILE)
@@ -78,11 +77,10 @@ def start_with_past(lot: Lot, cars_a_day: int, counted_days: int = DAYS) -> Node
             insert_lines(connection, lines)
             if day < DAYS - counted_days:
                 put_counted_seq(connection, lines[-1].seq)
-        for _ in add_blocks(connection):
-            pass
     (ann,) = lot.start_all("ann")
     with closing(ann.connect()) as client:
         _totals(client)
+    wait_until_idle(ann.pid)
     return ann
 
 

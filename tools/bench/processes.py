@@ -30,9 +30,9 @@ TICK_S: Final = 1 / os.sysconf("SC_CLK_TCK")
 
 
 def processor_s(pid: int) -> float:
-    """The processor time of the process's current threads, in seconds with nanosecond precision."""
-    threads = Path(f"/proc/{pid}/task").iterdir()
-    return sum(int((it / "schedstat").read_text().split()[0]) for it in threads) / 1e9
+    """The processor time of the process, in seconds with nanosecond precision."""
+    process_clock = ~pid << 3 | 2  # As `clock_getcpuclockid` computes it.
+    return time.clock_gettime(process_clock)
 
 
 def cpu_s(pid: int) -> tuple[float, float]:

@@ -22,6 +22,7 @@ from tests.system.net.network import Network, run
 from tests.system.net.shared_address import ADDRESS, TOKEN, start_keepalived
 from tools.bench.cars import ask
 from tools.bench.figures import BenchError
+from tools.bench.idleness import IDLE_SHARE
 from tools.bench.processes import Lot, Node, ctl_command, in_sync, processor_s
 from tools.bench.small_machine.hardware import SmallMachine
 from tools.bench.small_machine.lanes import API, Lane
@@ -35,8 +36,6 @@ WORK_S: Final = 600.0
 """The longest time for a command, a backup or a start."""
 AGEING_MARGIN: Final = 1.15
 """A node expires `FORGOTTEN_MAX` request ids a second, and a few less on a busy machine."""
-IDLE_SHARE: Final = 0.05
-"""A node that uses less of a core has finished counting and copying."""
 GATE: Final = """
 [gates.{gate}]
 direction = "in"

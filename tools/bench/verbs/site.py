@@ -3,7 +3,6 @@
 import sqlite3
 import ssl
 import sys
-import time
 from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass
@@ -20,15 +19,14 @@ from tests.support.api import TOKENS, tokens
 from tests.support.http import Connection, fetch, json_headers
 from tools.bench.cars import wait_until_counted
 from tools.bench.figures import BenchError
-from tools.bench.processes import Lot, Node
+from tools.bench.idleness import BACKGROUND_S, wait_until_idle
+from tools.bench.processes import Lot, Node, processor_s
 from tools.bench.verbs import turn_timer
 from tools.bench.verbs.record import GATES, Record
 
 NAME: Final = "ann"
 TIME_ZONE: Final = "Europe/Berlin"
 TIMEOUT_S: Final = 300.0
-BACKGROUND_S: Final = 3_600.0
-"""The longest time for counting and indexing the large journal, which get a quarter of a core."""
 CAMERA: Final = "north"
 DEVICES: Final = f"""
 [gates.{GATES}]
@@ -42,10 +40,6 @@ plate = "plate"
 id = "id"
 """
 QUIET_S: Final = 0.01
-SETTLED_S: Final = 2.0
-"""The time without work after which a node has no background work left: that rests at most 1 s."""
-IDLE_SHARE: Final = 0.05
-"""A node that uses less of a core is idle."""
 
 
 @dataclass
@@ -90,7 +84,7 @@ class Site:
         relay = cleanup.enter_context(StandInRelay("127.0.0.1", 0, lambda _: None))
         self.devices = DEVICES % relay.port
         self.local.apply_devices(self.devices)
-        self.settle(SETTLED_S)
+        wait_until_idle(self.node.pid)
 
     def http(self, port: str) -> Connection:
         """A new connection to the port ``api`` or ``ops``, with the token of an operator."""
@@ -100,28 +94,14 @@ class Site:
     @contextmanager
     def spending(self) -> Iterator[Spent]:
         """Measure the daemon within this context, and until it is idle again."""
-        self.settle()
-        spent, before_s = Spent(), self._processor_s()
+        wait_until_idle(self.node.pid, QUIET_S)
+        spent, before_s = Spent(), processor_s(self.node.pid)
         self._longest_turn_s[0] = 0
         yield spent
-        spent.total_ms = 1000 * (self.settle() - before_s)
+        spent.total_ms = 1000 * (wait_until_idle(self.node.pid, QUIET_S) - before_s)
         spent.longest_turn_ms = 1000 * self._longest_turn_s[0]
         if not spent.longest_turn_ms:
             raise BenchError("the turns of the daemon's event loop are not timed")
-
-    def settle(self, quiet_s: float = QUIET_S) -> float:
-        """Wait until the daemon has been idle for this long. Returns its processor time before."""
-        until_s = time.monotonic() + BACKGROUND_S
-        while time.monotonic() < until_s:
-            before_s = self._processor_s()
-            time.sleep(quiet_s)
-            if self._processor_s() - before_s < IDLE_SHARE * quiet_s:
-                return before_s
-        raise BenchError("the daemon does not become idle")
-
-    def _processor_s(self) -> float:
-        process_clock = ~self.node.pid << 3 | 2  # As `clock_getcpuclockid` computes it.
-        return time.clock_gettime(process_clock)
 
     def _fill(self) -> None:
         """Write the old lines into the stopped database. The last day is imported, so that the node
