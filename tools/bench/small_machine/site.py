@@ -103,7 +103,8 @@ class Site:
     def renew_tickets(self, count: int) -> None:
         """Import a new end for this many tickets."""
         rows = (f"{_plate(it)},Holder {it},2099-12-31,contract {it}" for it in range(count))
-        self._ctl("list", "import", self._file("plate,holder,valid until,note", *rows))
+        file = self._file("plate,holder,valid until,note", *rows)
+        self._ctl("list", "import", file, "--column", "reason=note")
 
     def report(self) -> None:
         """Ask for the month by day, and by group."""
