@@ -12,7 +12,8 @@ from tools.bench.processes import Lot, equal_checksums
 CARS: Final = 10_000
 """The number of cars in the lot."""
 
-SETTLE_S: Final = 5.0
+SETTLE_S: Final = 30.0
+"""The nodes compare their journals about 20 s after the cars, which is no idle traffic."""
 IDLE_S: Final = 30.0
 IDLE_QUICK_S: Final = 10.0
 
