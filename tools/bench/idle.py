@@ -13,7 +13,7 @@ CARS: Final = 10_000
 """The number of cars in the lot."""
 
 SETTLE_S: Final = 30.0
-"""The nodes compare their journals about 20 s after the cars, which is no idle traffic."""
+"""The wait before the measurement. The nodes compare their journals about 20 s after the cars."""
 IDLE_S: Final = 30.0
 IDLE_QUICK_S: Final = 10.0
 
