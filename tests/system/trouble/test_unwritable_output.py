@@ -54,7 +54,9 @@ class Shell(NamedTuple):
 
 @pytest.fixture(params=["", "1"], ids=["buffered", "unbuffered"])
 def shell(cluster: Cluster, request: pytest.FixtureRequest) -> Shell:
-    environment = cluster.environment(PYTHONPATH=str(ROOT), PYTHONUNBUFFERED=request.param)
+    environment = cluster.environment(
+        PYTHONPATH=str(ROOT), PYTHONUNBUFFERED=request.param, PARKINGD_TIMEOUT=str(TIMEOUT_S)
+    )
     return Shell(cluster.start("gary"), cluster.root, environment)
 
 
@@ -127,7 +129,9 @@ def test_a_paged_listing_stops_early_when_it_cannot_be_written(shell: Shell) -> 
     (shell.folder / "cars.csv").write_text(f"plate\n{rows}")
     assert shell.run("import cars.csv --gate 1")[0] == shell.run("list import cars.csv")[0] == 0
     for line in ("export", "list export", "log", "log --shared"):
-        all_pages = shell.run(line, TRACES_PAGES)[1].count("page\n")
+        status, errors = shell.run(line, TRACES_PAGES)
+        assert status == 0, errors
+        all_pages = errors.count("page\n")
         for redirection, expected in ((">&3", 0), (">/dev/full", 1)):
             status, errors = shell.run(f"{line} {redirection}", TRACES_PAGES)
             assert status == errors.count(NO_SPACE) == expected, line
