@@ -3,7 +3,7 @@
 import os
 import resource
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack, closing
 
 import pytest
@@ -67,7 +67,7 @@ def test_a_message_of_another_thread_ends_the_wait(
             while link.is_open:
                 link.poll()
 
-        threads.submit(poll)
+        polling = threads.submit(poll)
         try:
             for count in "123":
                 link.publish("parkingd/default/count", count)
@@ -75,3 +75,4 @@ def test_a_message_of_another_thread_ends_the_wait(
                 broker.until_latest("count", count)
         finally:
             broker.stop()
+            wait([polling], TIMEOUT_S)  # A socket that is closed during the wait does not end it.
