@@ -8,8 +8,8 @@ running node that knows the barrier. If that process lives on, one of these must
 - A node writes a `barrier_failed` line for the car.
 - Such a line or a denial, for another reading of the same visit, already shows the driver.
 - A response states why no pulse is due.
-- The car was read before, and the relay has just had a command. A failing disk can withhold the
-  response that says so.
+- The car was read before, perhaps with a misread character, and the relay has just had a command.
+  A failing disk can withhold the response that says so.
 - In a storm, a node that does not know the barrier has recorded the car. The others may take their
   copies for old retries, which must open nothing.
 
@@ -30,6 +30,7 @@ from parkingd.carpark.api import reading_warnings as said
 from parkingd.carpark.api.commands import AskToEnter, RecordExit
 from parkingd.carpark.api.outcomes import Decision, Exit
 from parkingd.core.plates.normalization import normalise_plate, without_region
+from parkingd.core.plates.similarity import may_be_misreadings
 from parkingd.protocol.api.effects import Effects
 from parkingd.protocol.api.event_types import BARRIER_FAILED, BARRIER_SKIPPED, DENIED, NO_DECISION
 from parkingd.protocol.api.outcome import ErrorCode, Failure, Outcome
@@ -196,8 +197,8 @@ class OutcomeChecker:
         """Whether the same car was read before a command that this reading closely follows."""
         return reading.first_ms - self._command_ms < SHARED_MS and any(
             it is not reading
-            and it.plate == reading.plate
             and 0 <= self._command_ms - it.first_ms < SHARED_MS
+            and (it.plate == reading.plate or may_be_misreadings(it.plate, reading.plate))
             for it in self._readings.values()
         )
 
