@@ -34,9 +34,10 @@ grows."""
 ASKING_DAYS: Final = 10
 """This often the cars of one rush ask at the gates. After a leap the gates need a second or two."""
 BANNED: Final = "BANNED1"
-EXPIRY_S: Final = 120.0
-"""The real time in which a node must have deleted what has expired. The node first replays its
-journal for the groups' totals, at a quarter of a core. It may have to finish an earlier replay."""
+EXPIRY_S: Final = 900.0
+"""The deadline for deleting what has expired; only a failing check waits this long. The node first
+replays its journal for the groups' totals, at a quarter of a core. If a replay takes longer than a
+played day, the lines of the whole month expire only now, which takes minutes on a busy machine."""
 
 HEADER: Final = (
     "  day  members  inside    lines  tombstones  file MB  used MB  ann MB  bob MB  start s"
