@@ -6,8 +6,9 @@ from typing import Final, NamedTuple
 
 import yaml
 
+from parkingd.client.control.codes import CODE_NOT_KEPT
 from tests import ROOT
-from tests.support.harness import Daemon
+from tests.support.harness import Answer, Daemon
 from tests.system.year.cars import DAY, Cars
 from tests.system.year.site import TIMEOUT_S, Stored
 
@@ -80,17 +81,19 @@ def check_cars(daemon: Daemon, expected: Expected, unknown: set[str]) -> Iterato
 
 
 def check_counts(daemon: Daemon, expected: Expected) -> Iterator[str]:
-    """`report` has the counts of the model for each day that is kept, and none before."""
-    period = "--since", expected.date(0), "--until", expected.date(expected.today + 1)
-    report = daemon.ctl("report", "--by", "day", *period, timeout_s=TIMEOUT_S).document
-    rows = {it["begins"][:10]: it for it in report["items"]}
-    for day in range(expected.today + 1):
+    """`report` has the counts of the model for each day that is kept, and refuses earlier days."""
+
+    def report_since(day: int) -> Answer:
+        period = "--since", expected.date(day), "--until", expected.date(expected.today + 1)
+        return daemon.ctl("report", "--by", "day", *period, timeout_s=TIMEOUT_S)
+
+    first = max(0, expected.today + 1 - COUNTS_DAYS)
+    if first and CODE_NOT_KEPT not in report_since(first - 1).err:
+        yield f"the counts of day {first - 1} have not expired"
+    rows = {it["begins"][:10]: it for it in report_since(first).document["items"]}
+    for day in range(first, expected.today + 1):
         row, model = rows.get(expected.date(day), {}), expected.cars.days[day]
         shown = [row.get(key) or 0 for key in ("entries", "exits", "denied")]
-        if day <= expected.today - COUNTS_DAYS:
-            if any(shown):
-                yield f"the counts of day {day} have not expired: {row}"
-            continue
         late = expected.late_cars * (day in expected.late_days)
         lacking = expected.lacking(range(day, day + 1))
         stay_s = model.stayed * QUARTER_S / max(1, model.exits)
